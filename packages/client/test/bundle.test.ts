@@ -47,6 +47,9 @@ it('connectService bundles into less than 33 kB gzipped, without a store or the 
     'binary-string',
     'raw-call',
     'value-codec',
+    'value-format',
+    'value-reader',
+    'value-writer',
   ]);
   expect(imports).toEqual([]);
   expect(gzipSync(code).length).toBeLessThan(33_000);

@@ -25,6 +25,7 @@ export {
   Latin1Writer,
   latin1Of,
   varintBytes,
+  writeLatin1,
 } from './storage/values/latin1-bytes.ts';
 export {
   type BatchPage,

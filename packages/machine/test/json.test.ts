@@ -69,6 +69,11 @@ describe('parseExactJson', () => {
     expect(() => parseExactJson(text)).toThrow(`the integer ${text} would be rounded`),
   );
 
+  it('finds a rounded integer at any depth', () => {
+    const text = `${'[{"a":'.repeat(20_000)}9007199254740993${'}]'.repeat(20_000)}`;
+    expect(() => parseExactJson(text)).toThrow('would be rounded');
+  });
+
   it.each(['9007199254740993', '["\\\\",{"id":-9007199254740993}]', '9'.repeat(400)])(
     'refuses a rounded integer (%#)',
     (text) => expect(() => parseExactJson(text)).toThrow(/the integer -?9\d+…? would be rounded.*string/),

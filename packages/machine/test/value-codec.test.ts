@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm';
-import { DecodeError, toHex } from '@smalti/core';
+import { ByteWriter, DecodeError, toHex } from '@smalti/core';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, inputCodec, valueCodec } from '../src/index.ts';
@@ -141,6 +141,31 @@ describe('the value encoding', () => {
   it('round-trips more keys than its cache of names holds', () => {
     const value = Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [`k${i}`, i]));
     expect(decode(encode(value))).toEqual(value);
+  });
+
+  it('decodes __proto__ as an own property, even if the keys inside it displace it from the cache', () => {
+    const inner = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, i]));
+    const value = decode(encode({ ['__proto__']: inner })) as object;
+    expect(Object.keys(value)).toEqual(['__proto__']);
+  });
+
+  it('gives a text the same bytes on both sides of each fast path', () => {
+    for (const last of ['', 'é', '😀'])
+      for (const length of [0, 1, 16, 17, 62, 63, 64, 125, 126, 127, 128, 255, 256, 16_381, 16_383, 16_384]) {
+        const text = 'a'.repeat(length) + last;
+        const expected = new ByteWriter().u8(9).text(text).finish();
+        expect(toHex(encode(text))).toBe(toHex(expected));
+        const rows = [text, { [text]: text }, 'end of the list'];
+        expect(decode(encode(rows))).toEqual(rows);
+        expect(decodeStored(encodeStored(rows))).toEqual(rows);
+      }
+  });
+
+  it('rejects a stored value that is cut short, although a longer one was read before', () => {
+    const stored = encodeStored({ name: 'a name' });
+    decodeStored(stored);
+    for (let length = 0; length < stored.length; length++)
+      expect(() => decodeStored(stored.slice(0, length))).toThrow(DecodeError);
   });
 
   it('encodes a value whose getter encodes another', () => {

@@ -6,7 +6,8 @@ import { INPUT_CHECK } from '@smalti/core-internal';
 import { createInputCheck, outcomeOf } from '../declaration/call-input.ts';
 import type { HandlerTable, Operation } from '../declaration/handler-table.ts';
 import type { MachineCommand, MachineDefinition } from '../declaration/types.ts';
-import { ValueReader, validateInput, valueCodec, writeBytes } from '../values/value-codec.ts';
+import { validateInput, valueCodec, writeBytes } from '../values/value-codec.ts';
+import { ValueReader } from '../values/value-reader.ts';
 
 /**
  * Returns the codecs of a machine. A command is logged as its name, the version that introduced it, and its
@@ -21,7 +22,7 @@ export function createCodecs(table: HandlerTable): MachineDefinition['codecs'] {
       },
       decode(bytes) {
         const reader = new ValueReader(bytes);
-        const command = { name: readName(reader), since: reader.varint(), input: readInput(reader) };
+        const command = { name: reader.name(), since: reader.varint(), input: readInput(reader) };
         checkKnown(table, command);
         return command;
       },
@@ -30,7 +31,7 @@ export function createCodecs(table: HandlerTable): MachineDefinition['codecs'] {
       encode: ({ name, input }) => writeBytes((writer) => writer.text(name).raw(input)),
       decode(bytes) {
         const reader = new ValueReader(bytes);
-        const name = readName(reader);
+        const name = reader.name();
         requireOperation(table, 'query', name);
         return { name, input: readInput(reader) };
       },
@@ -40,10 +41,6 @@ export function createCodecs(table: HandlerTable): MachineDefinition['codecs'] {
   Object.defineProperty(codecs.commands, INPUT_CHECK, { value: createInputCheck('command', table.commands) });
   Object.defineProperty(codecs.queries, INPUT_CHECK, { value: createInputCheck('query', table.queries) });
   return codecs;
-}
-
-export function readName(reader: ValueReader): string {
-  return reader.shortName() ?? reader.text();
 }
 
 /**

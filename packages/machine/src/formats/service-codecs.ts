@@ -8,9 +8,9 @@ import { type CallKind, createInputCheck } from '../declaration/call-input.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { MachineCommand, MachineDefinition, MachineQuery } from '../declaration/types.ts';
 import type { Writes } from '../store/writes.ts';
-import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
-import { ValueReader, valueCodec, writeBytes } from '../values/value-codec.ts';
-import { readName } from './machine-codecs.ts';
+import { borrowBytes, fromCharCodes } from '../values/binary-string.ts';
+import { valueCodec, writeBytes } from '../values/value-codec.ts';
+import { ValueReader } from '../values/value-reader.ts';
 import { CallFlag, encodeCall, Form } from './raw-call.ts';
 
 /**
@@ -50,8 +50,6 @@ export const NO_INPUT: Uint8Array = Uint8Array.of(0);
 
 /** A declared name has at most 128 code points. */
 const MAX_NAME_LENGTH = 256;
-/** Up to this length, writing a binary string byte by byte is faster than allocating an array for it. */
-const MAX_BYTEWISE_LENGTH = 256;
 
 export function createServiceCodecs(table: HandlerTable): MachineDefinition['codecs'] {
   const commands = withoutCopies<MachineCommand>({ encode: encodeCommand, decode: decodeCommand });
@@ -151,7 +149,7 @@ function readCommand(bytes: Uint8Array, readInput: (reader: ValueReader) => Uint
   if (form === Form.call) {
     const flags = reader.u8();
     const sentAtIndex = flags & CallFlag.resent ? reader.varint() : 0;
-    const caller = readName(reader);
+    const caller = reader.name();
     return markResent(serviceCall(name, readInput(reader), flags, caller), sentAtIndex);
   }
   if (form === Form.writes) return readWrites(reader, bytes, name);
@@ -182,7 +180,7 @@ function isEncodable(value: unknown): value is ServiceCommand {
 }
 
 function readCallName(reader: ValueReader): string {
-  const name = readName(reader);
+  const name = reader.name();
   if (name.length > MAX_NAME_LENGTH) throw new DecodeError('the name of the call is too long', reader.offset);
   return name;
 }
@@ -201,10 +199,7 @@ function readWrites(reader: ValueReader, bytes: Uint8Array, name: string): Logge
 }
 
 function writeBinary(writer: ByteWriter, binary: string): ByteWriter {
-  if (binary.length > MAX_BYTEWISE_LENGTH) return writer.bytes(binaryToBytes(binary));
-  writer.varint(binary.length);
-  for (let i = 0; i < binary.length; i++) writer.u8(binary.charCodeAt(i));
-  return writer;
+  return writer.bytes(borrowBytes(binary));
 }
 
 function readBinary(reader: ValueReader, bytes: Uint8Array): string {

@@ -5,7 +5,8 @@
 // change.
 import { pathOf } from '../declaration/map-declarations.ts';
 import { encodeText } from '../values/binary-string.ts';
-import { encodeStored, Tag } from '../values/value-codec.ts';
+import { encodeStored } from '../values/value-codec.ts';
+import { Tag } from '../values/value-format.ts';
 
 export interface Field {
   /** The names of the properties, as binary strings. */

@@ -5,7 +5,8 @@ import { OwnRejection } from '../calls/failures.ts';
 import type { IndexBounds, IndexListOptions, IndexPageOptions } from '../declaration/index-types.ts';
 import { PREFIX_END } from '../maps/machine-map.ts';
 import { decodeText } from '../values/binary-string.ts';
-import { decodeStored, setOwn } from '../values/value-codec.ts';
+import { decodeStored } from '../values/value-codec.ts';
+import { setOwn } from '../values/value-reader.ts';
 import { type DeclaredIndex, describeIndex, type Layout } from './catalog.ts';
 import { encodeValue } from './entry-keys.ts';
 import {

@@ -4,8 +4,9 @@
 import { isOptionsObject, ServiceReason } from '@smalti/core-internal';
 import { PagedState } from '../store/paged-state.ts';
 import type { Store } from '../store/store.ts';
-import { binaryToBytes, decodeText, encodeText, fromCharCodes } from '../values/binary-string.ts';
-import { decodeStored, encodeStored, setOwn } from '../values/value-codec.ts';
+import { borrowBytes, decodeText, encodeText, fromCharCodes } from '../values/binary-string.ts';
+import { decodeStored, encodeStored } from '../values/value-codec.ts';
+import { setOwn } from '../values/value-reader.ts';
 import { type CheckedMethod, describeExtraArgument, describeInvalidRange } from './extra-arguments.ts';
 
 /** A value that was read from a map. It is a copy, so changing it would have no effect on the state. */
@@ -390,7 +391,7 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
 
   /** The key is copied, because a concatenated or sliced string would keep its sources in memory. */
   #copyStoreKey(key: string): string {
-    return fromCharCodes(binaryToBytes(this.storeKey(key)));
+    return fromCharCodes(borrowBytes(this.storeKey(key)));
   }
 }
 

@@ -1,11 +1,18 @@
 // These functions convert between bytes, text and binary strings. A binary string has one byte in each
 // character. The store keeps its keys and values in this form, which is immutable, needs far less memory than
 // a `Uint8Array`, and lets `<` compare the bytes.
+import { latin1Of, writeLatin1 } from '@smalti/keyspace/internal/wire';
 
 /** The number of characters that one call of `String.fromCharCode` receives, which must fit on the stack. */
 const CHUNK_LENGTH = 4096;
 const NON_ASCII = /[\u0080-\uffff]/;
-const MAX_SHORT_LENGTH = 256;
+/** Up to this length, a string is built faster without native code. */
+const MAX_SHORT_LENGTH = 16;
+const SCRATCH_BYTES = 16 * 1024;
+const scratch = new ArrayBuffer(SCRATCH_BYTES);
+/** The views of the scratch memory are kept up to this length, because each costs more than a small value. */
+const MAX_VIEW_BYTES = 256;
+const scratchViews: (Uint8Array | undefined)[] = Array.from({ length: MAX_VIEW_BYTES + 1 });
 /**
  * One reused array for each short length. Spreading a plain array is several times as fast as spreading a
  * typed one.
@@ -23,6 +30,7 @@ export function fromCharCodes(units: Uint8Array | Uint16Array, from = 0, to = un
     for (let i = 0; i < length; i++) codes[i] = units[from + i] as number;
     return String.fromCharCode.apply(null, codes);
   }
+  if (units.BYTES_PER_ELEMENT === 1) return latin1Of(units as Uint8Array, from, to);
   if (length <= CHUNK_LENGTH) return Reflect.apply(String.fromCharCode, null, units.subarray(from, to));
   const chunks: string[] = [];
   for (let at = from; at < to; at += CHUNK_LENGTH)
@@ -35,8 +43,17 @@ export function fromCharCodes(units: Uint8Array | Uint16Array, from = 0, to = un
  * @param bytes receives them, and is a new array by default.
  */
 export function binaryToBytes(binary: string, bytes: Uint8Array = new Uint8Array(binary.length)): Uint8Array {
-  for (let i = 0; i < binary.length; i++) bytes[i] = binary.charCodeAt(i);
+  writeLatin1(bytes, binary);
   return bytes;
+}
+
+/** Returns the bytes of a binary string in memory that the next call may overwrite. */
+export function borrowBytes(binary: string): Uint8Array {
+  const { length } = binary;
+  if (length > SCRATCH_BYTES) return binaryToBytes(binary);
+  if (length > MAX_VIEW_BYTES) return binaryToBytes(binary, new Uint8Array(scratch, 0, length));
+  scratchViews[length] ??= new Uint8Array(scratch, 0, length);
+  return binaryToBytes(binary, scratchViews[length]);
 }
 
 /**

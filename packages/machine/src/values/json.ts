@@ -3,7 +3,8 @@
 // notation, so the meaning of a tag must never change.
 import { parseIsoTime } from '@smalti/core-internal';
 import { binaryToBytes, fromCharCodes } from './binary-string.ts';
-import { MAX_VALUE_DEPTH, setOwn } from './value-codec.ts';
+import { MAX_VALUE_DEPTH } from './value-codec.ts';
+import { setOwn } from './value-reader.ts';
 
 // Every runtime has these functions, but the build of this package has no runtime's types.
 declare function btoa(binary: string): string;
@@ -11,8 +12,6 @@ declare function atob(base64: string): string;
 
 /** A message quotes at most this many characters of a literal or a key. */
 const MAX_QUOTED_LENGTH = 60;
-/** Every integer with fewer digits is a safe one. */
-const LONG_DIGITS = /[\d.]{16}/;
 const NUMBER_PARTS = /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
 const INTEGER = /^-?\d+$/;
 /** Matches a fraction of a second that a `Date` cannot hold. */
@@ -70,7 +69,7 @@ export function fromTagged(json: unknown): unknown {
  */
 export function parseExactJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  if (!LONG_DIGITS.test(text)) return value;
+  if (findNumber(value, isBeyondSafeIntegers) === null) return value;
   let isInString = false;
   // A pattern for a whole string would overflow the stack on one with many escapes.
   for (const [token] of text.matchAll(/\\.|"|-?\d[\d.eE+-]*/g)) {
@@ -80,9 +79,24 @@ export function parseExactJson(text: string): unknown {
   return value;
 }
 
+/** Returns a number in parsed JSON that `matches` accepts, or null. The JSON may be nested to any depth. */
+function findNumber(json: unknown, matches: (number: number) => boolean): number | null {
+  const pending: object[] = [[json]];
+  for (let parent = pending.pop(); parent !== undefined; parent = pending.pop())
+    for (const value of Array.isArray(parent) ? parent : Object.values(parent)) {
+      if (typeof value === 'number' && matches(value)) return value;
+      if (typeof value === 'object' && value !== null) pending.push(value);
+    }
+  return null;
+}
+
+function isBeyondSafeIntegers(number: number): boolean {
+  return Math.abs(number) > Number.MAX_SAFE_INTEGER;
+}
+
 function checkExact(literal: string): void {
   const number = Number(literal);
-  if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return;
+  if (!isBeyondSafeIntegers(number)) return;
   const digits = integerDigits(literal);
   if (digits === null || (Number.isFinite(number) && isSpellingOf(Math.abs(number), digits))) return;
   throw new RangeError(

@@ -10,6 +10,7 @@ export interface HostBuffer extends Uint8Array {
   copy(to: Uint8Array, at: number, from: number, end: number): number;
   write(text: string, at: number, encoding: 'latin1'): number;
   latin1Slice(from: number, to: number): string;
+  latin1Write(text: string, at: number, length: number): number;
   subarray(from: number, to: number): HostBuffer;
   writeBigInt64LE(value: bigint, at: number): number;
   readBigInt64LE(at: number): bigint;
@@ -18,7 +19,7 @@ export interface HostBuffer extends Uint8Array {
 }
 
 interface HostBufferClass {
-  readonly prototype: Pick<HostBuffer, 'copy' | 'latin1Slice'>;
+  readonly prototype: Pick<HostBuffer, 'copy' | 'latin1Slice' | 'latin1Write'>;
   allocUnsafe(length: number): HostBuffer;
   allocUnsafeSlow(length: number): HostBuffer;
   from(memory: ArrayBufferLike, from: number, length: number): HostBuffer;
@@ -175,8 +176,15 @@ export function latin1Of(bytes: Uint8Array, from: number, to = bytes.length): st
   return latin1Slice.call(bytes, from, to);
 }
 
+/** Writes a latin1 string at the start of any `Uint8Array` that is long enough. */
+export function writeLatin1(bytes: Uint8Array, text: string): void {
+  const { length } = text;
+  if (length > SHORT_TEXT_BYTES) latin1Write.call(bytes, text, 0, length);
+  else for (let i = 0; i < length; i++) bytes[i] = text.charCodeAt(i);
+}
+
 /** These methods accept any `Uint8Array`, not only a `Buffer`. */
-const { copy, latin1Slice } = Buffer.prototype;
+const { copy, latin1Slice, latin1Write } = Buffer.prototype;
 
 /** Up to this many bytes are copied in a loop, which is faster than calling native code. */
 const SHORT_COPY_BYTES = 40;

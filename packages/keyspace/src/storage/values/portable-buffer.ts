@@ -13,8 +13,7 @@ export class PortableBuffer extends Uint8Array<ArrayBuffer> {
   }
 
   write(text: string, at: number, _encoding: 'latin1'): number {
-    for (let i = 0; i < text.length; i++) this[at + i] = text.charCodeAt(i);
-    return text.length;
+    return this.latin1Write(text, at, text.length);
   }
 
   /**
@@ -25,6 +24,11 @@ export class PortableBuffer extends Uint8Array<ArrayBuffer> {
     for (let at = from; at < to; at += MAX_ARGUMENTS)
       text += Reflect.apply(String.fromCharCode, null, this.subarray(at, Math.min(to, at + MAX_ARGUMENTS)));
     return text;
+  }
+
+  latin1Write(text: string, at: number, length: number): number {
+    for (let i = 0; i < length; i++) this[at + i] = text.charCodeAt(i);
+    return length;
   }
 
   writeBigInt64LE(value: bigint, at: number): number {

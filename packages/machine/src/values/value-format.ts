@@ -1,0 +1,28 @@
+// This file defines what the writer and the reader of values share. The encoding is stored in logs,
+// checkpoints and backups, and replicas compare its bytes. It must never change.
+
+export const Tag = {
+  undefined: 0,
+  null: 1,
+  false: 2,
+  true: 3,
+  integer: 4,
+  negativeInteger: 5,
+  float: 6,
+  nan: 7,
+  bigint: 8,
+  string: 9,
+  bytes: 10,
+  date: 11,
+  array: 12,
+  object: 13,
+} as const;
+
+/** A float passes through these eight bytes, most significant first. */
+export const floatView = new DataView(new ArrayBuffer(8));
+export const floatBytes = new Uint8Array(floatView.buffer);
+
+/** Returns true if a number is encoded as an integer, and not as a float. */
+export function isInteger(value: number): boolean {
+  return Number.isSafeInteger(value) && !Object.is(value, -0);
+}
