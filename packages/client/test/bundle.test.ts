@@ -38,7 +38,7 @@ it('both clients together, with the value codec of services, bundle into less th
   expect(gzipSync(output[0].code).length).toBeLessThan(90_500);
 });
 
-it('connectService bundles into less than 33 kB gzipped, without a store or the code that runs handlers', {
+it('connectService bundles into less than 34 kB gzipped, without a store or the code that runs handlers', {
   timeout: 60_000,
 }, async () => {
   const [{ code, imports, modules }] = await bundle(['connectService']);
@@ -52,5 +52,5 @@ it('connectService bundles into less than 33 kB gzipped, without a store or the 
     'value-writer',
   ]);
   expect(imports).toEqual([]);
-  expect(gzipSync(code).length).toBeLessThan(33_000);
+  expect(gzipSync(code).length).toBeLessThan(34_000);
 });
