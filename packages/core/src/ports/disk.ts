@@ -97,7 +97,8 @@ export interface DiskFile {
   sync(done: DiskCallback): void;
   /**
    * Does `writeAt` and then `sync` in one submission, as a log does for each batch. An implementation may do
-   * both without going through a thread pool.
+   * both without going through a thread pool. If the method was passed to `declareBorrower`, the caller may
+   * reuse `bytes` once `done` is called.
    */
   writeAndSync(offset: number, bytes: Uint8Array, done: DiskCallback): void;
   /**

@@ -1,4 +1,4 @@
-import { type Codec, DecodeError } from '@smalti/core';
+import { allocateWithHeadroom, type Codec, DecodeError } from '@smalti/core';
 import { natural, position, tuple } from '../operation/fields.ts';
 import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import type { KvLimits } from './budget.ts';
@@ -11,7 +11,7 @@ import {
   readOpcode,
   writeOperation,
 } from './operations.ts';
-import { decodeTransaction, encodeTransaction } from './transaction-codec.ts';
+import { decodeTransaction, transactionBytes, writeTransaction } from './transaction-codec.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
 
 const TRANSACTION_OPCODE = 11;
@@ -26,6 +26,9 @@ const limitFields = tuple(natural, position, position, position);
  */
 const UNPREPARED_OPCODE = 200;
 
+/** A command of this size gets headroom, so that the group can put it into its envelope without a copy. */
+const MIN_HEADROOM_COMMAND_BYTES = 64 * 1024;
+
 /** Returns true for an encoded command that holds a script. */
 export function isUnprepared(bytes: Uint8Array): boolean {
   return bytes[0] === UNPREPARED_OPCODE;
@@ -37,17 +40,16 @@ export const kvCommands: Codec<KvCommand> = {
     const isMarked = holdsScript(command);
     const limits = command.limits === undefined ? null : limitsToTuple(command.limits);
     const headBytes = (isMarked ? 1 : 0) + (limits === null ? 0 : 1 + limitFields.bytes(limits));
-    const transaction =
-      command.op === 'transaction'
-        ? encodeTransaction(command.whole ? ATOMIC_OPCODE : TRANSACTION_OPCODE, command, encodeStep)
-        : null;
-    if (transaction !== null && headBytes === 0) return transaction;
-    const writer = new Latin1Writer(headBytes + (transaction?.length ?? operationBytes(command)));
+    if (command.op === 'transaction') command.steps.forEach(checkStep);
+    const length =
+      headBytes + (command.op === 'transaction' ? transactionBytes(command) : operationBytes(command));
+    const withHeadroom = length < MIN_HEADROOM_COMMAND_BYTES ? null : allocateWithHeadroom(length);
+    const writer = new Latin1Writer(withHeadroom ?? length);
     if (isMarked) writer.u8(UNPREPARED_OPCODE);
     if (limits !== null) limitFields.write(writer.u8(LIMITS_OPCODE), limits);
-    if (transaction === null) writeOperation(writer, command);
-    else writer.bytes(transaction);
-    return writer.finish();
+    if (command.op !== 'transaction') writeOperation(writer, command);
+    else writeTransaction(writer, command.whole ? ATOMIC_OPCODE : TRANSACTION_OPCODE, command);
+    return withHeadroom ?? writer.finish();
   },
 
   decode(bytes) {
@@ -111,9 +113,8 @@ export const kvQueries: Codec<KvQuery> = {
   },
 };
 
-function encodeStep(step: { readonly op: string }): Uint8Array {
+function checkStep(step: KvStep): void {
   if (!isStep(step.op)) throw new RangeError(`${step.op} is not allowed in a transaction`);
-  return encodeOperation(step);
 }
 
 /** Reads a length-prefixed step. A transaction is not in the operation table, so transactions cannot nest. */

@@ -11,7 +11,13 @@ import {
 } from '../operation/fields.ts';
 import { narrowInteger } from '../storage/values/integer.ts';
 import { expiryOf, type KvItem, textOf } from '../storage/values/item.ts';
-import { fieldBytes, type Latin1Reader, Latin1Writer, varintBytes } from '../storage/values/latin1-bytes.ts';
+import {
+  fieldBytes,
+  type Latin1Reader,
+  type Latin1Writer,
+  varintBytes,
+} from '../storage/values/latin1-bytes.ts';
+import { operationBytes, writeOperation } from './operations.ts';
 import type { KvCondition, KvStep, KvTransaction } from './types.ts';
 
 /*
@@ -34,19 +40,29 @@ const ConditionKind = Object.freeze({
   database: 6,
 });
 
-export function encodeTransaction(
-  op: number,
-  { conditions, steps }: KvTransaction,
-  encodeStep: (step: KvStep) => Uint8Array,
-): Uint8Array {
-  const parts = steps.map(encodeStep);
+/**
+ * Returns the length of the encoded transaction.
+ * @throws RangeError if a value cannot be encoded.
+ */
+export function transactionBytes({ conditions, steps }: KvTransaction): number {
   let length = 1 + varintBytes(conditions.length);
+  for (const step of steps) {
+    const stepBytes = operationBytes(step);
+    length += varintBytes(stepBytes) + stepBytes;
+  }
   for (const each of conditions) length += conditionBytes(each);
-  for (const each of parts) length += varintBytes(each.length) + each.length;
-  const writer = new Latin1Writer(length).u8(op).varint(conditions.length);
+  return length;
+}
+
+/** Writes a transaction in place. The caller has measured the transaction, which validates it. */
+export function writeTransaction(
+  writer: Latin1Writer,
+  opcode: number,
+  { conditions, steps }: KvTransaction,
+): void {
+  writer.u8(opcode).varint(conditions.length);
   for (const each of conditions) writeCondition(writer, each);
-  for (const each of parts) writer.part(each);
-  return writer.finish();
+  for (const step of steps) writer.prefixed(step, writeOperation);
 }
 
 /** @param readStep reads one length-prefixed step. */

@@ -1,4 +1,5 @@
 import { DecodeError, RejectCommand } from '@smalti/core';
+import { hasHeadroom } from '@smalti/core/internal';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, type KvCondition, KvMachine } from '../../src/index.ts';
@@ -244,4 +245,14 @@ describe('the versions of the machine', () => {
     for (const command of newer) machine.apply(command, second);
     expect(machine.size).toBe(0);
   });
+});
+
+it('a large command is encoded with headroom, alone or in a transaction', () => {
+  const large = set('k', 'v\xff'.repeat(40_000));
+  const limits = { work: 1, allowance: 2, spent: 3, spare: 4 };
+  for (const command of [large, { ...transaction([], set('a', 'b'), large, set('c', 'd')), limits }]) {
+    const bytes = kvCommands.encode(command);
+    expect(hasHeadroom(1, bytes)).toBe(true);
+    expect(kvCommands.decode(bytes)).toEqual(command);
+  }
 });

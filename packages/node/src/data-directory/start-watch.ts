@@ -71,7 +71,9 @@ export class StartWatch {
           file.readHashed?.(offset, length, ranges, hasher, this.track(done)),
       }),
       writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, this.track(done)),
-      writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, this.track(done)),
+      writeAndSync: forwardingTo<DiskFile['writeAndSync']>([file.writeAndSync], (offset, bytes, done) =>
+        file.writeAndSync(offset, bytes, this.track(done)),
+      ),
       sync: (done) => file.sync(this.track(done)),
       allocate: (length, done) => file.allocate(length, this.track(done)),
       truncate: (length, done) => file.truncate(length, this.track(done)),

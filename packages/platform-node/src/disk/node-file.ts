@@ -36,6 +36,10 @@ export class NodeFile implements DiskFile {
   /** Stays the original if a test replaces the method of the prototype. */
   static readonly #ownReadAt = declareBorrower(NodeFile.prototype.readAt);
 
+  static {
+    declareBorrower(NodeFile.prototype.writeAndSync);
+  }
+
   readonly path: string;
   readonly readHashedFor: DiskFile['readAt'] = NodeFile.#ownReadAt;
   readonly #location: string;

@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter, DecodeError, fromHex } from '@smalti/core';
+import { hasHeadroom, prependHeader } from '@smalti/core/internal';
 import { CLIENT_SESSION_BYTES, type SessionKey, sessionKeyAt, writeSessionKey } from '@smalti/core-internal';
 
 /**
@@ -92,8 +93,16 @@ const OPENING_FLAG = 4;
 const RUN_FLAG = 8;
 const SPLIT_FLAG = 16;
 
-/** @param writer a writer to share between many envelopes. By default each envelope gets its own. */
+const NO_COMMAND = new Uint8Array(0);
+
+/**
+ * Encodes an envelope. It shares the memory of a command that has headroom, unless `writer` is given.
+ *
+ * @param writer a writer to share between many envelopes. By default each envelope gets its own.
+ */
 export function encodeEnvelope(envelope: CommandEnvelope, writer?: ByteWriter): Uint8Array {
+  if (writer === undefined && 'command' in envelope && hasHeadroom(MAX_ENVELOPE_BYTES, envelope.command))
+    return prependHeader(encodeEnvelope({ ...envelope, command: NO_COMMAND }), envelope.command);
   const out = writer?.reset() ?? new ByteWriter(MAX_ENVELOPE_BYTES + commandLength(envelope));
   switch (envelope.type) {
     case 'plain':

@@ -1,4 +1,4 @@
-import { ByteWriter, DecodeError, fromHex, toHex } from '@smalti/core';
+import { allocateWithHeadroom, ByteWriter, DecodeError, fromHex, toHex } from '@smalti/core';
 import { sessionKeyAt, sessionKeyOf, toClientSessionId } from '@smalti/core-internal';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -14,6 +14,17 @@ describe('command envelopes', () => {
   const origin = 'a1b2c3d4e5f60718';
 
   const session = sessionKeyOf(toClientSessionId('00ffd8007f80dc00a1b2c3d4e5f60718'));
+
+  it("share the memory of a command with headroom, but never overwrite an earlier envelope's fields", () => {
+    const command = allocateWithHeadroom(100).fill(7);
+    const envelopes = [1, 2 ** 40].map(
+      (sequence) =>
+        ({ type: 'command', session, sequence, through: 0, opening: null, part: 1, of: 2, command }) as const,
+    );
+    const encoded = envelopes.map((each) => encodeEnvelope(each));
+    expect(encoded.map(({ buffer }) => buffer === command.buffer)).toEqual([true, false]);
+    expect(encoded.map((each) => decodeEnvelope(each))).toEqual(envelopes);
+  });
 
   it('round-trip', async () => {
     await fc.assert(

@@ -35,6 +35,26 @@ describe('RespParser', () => {
     );
   });
 
+  it('parses long arguments, however their bytes are split, and counts the bytes that it holds', async () => {
+    const generous = { maxBulkBytes: 60_000, maxArguments: 100, maxRequestBytes: 200_000 };
+    const long = Buffer.from(Uint8Array.from({ length: 60_000 }, (_, i) => i % 251)).toString('latin1');
+    const all = [[long, 'key', long.slice(1)], ['PING']];
+    const bytes = all.map(encode).join('');
+    const firstEnd = bytes.indexOf('\r\n$3\r\nkey');
+    for (let cut = firstEnd - 1; cut <= firstEnd + 3; cut++)
+      expect(parse(bytes, [20_000, cut], new RespParser(generous))).toEqual(all);
+    await fc.assert(
+      fc.property(fc.array(fc.nat(bytes.length), { maxLength: 12 }), (cuts) => {
+        expect(parse(bytes, cuts, new RespParser(generous))).toEqual(all);
+      }),
+    );
+    const parser = new RespParser(generous);
+    parse(bytes.slice(0, 50_000), [20_000], parser);
+    expect([parser.buffered, parser.held]).toEqual([0, 50_000 - '*3\r\n$60000\r\n'.length]);
+    parse(bytes.slice(50_000), [], parser);
+    expect([parser.held, parser.isBetweenRequests]).toEqual([0, true]);
+  });
+
   it('counts a backlog of chunks, and parses it in order', () => {
     const all = [['SET', 'key', 'value'], ['PING'], ['ECHO', 'last']];
     const bytes = Buffer.from(all.map(encode).join(''));

@@ -15,6 +15,7 @@ import type { DiskUser, SimDisk, Submission } from './sim-disk.ts';
 export class SimFile implements DiskFile {
   static {
     declareBorrower(SimFile.prototype.readAt);
+    declareBorrower(SimFile.prototype.writeAndSync);
   }
 
   readonly path: string;

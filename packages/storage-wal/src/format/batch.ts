@@ -1,5 +1,5 @@
 import { type Hasher, readSafeInteger, writeSafeInteger } from '@smalti/core';
-import { SECTOR_PAYLOAD, type SectorReader, SectorWriter, sectorsFor } from './sector.ts';
+import { type Allocate, SECTOR_PAYLOAD, type SectorReader, SectorWriter, sectorsFor } from './sector.ts';
 
 /*
  * The payload of a batch, little-endian:
@@ -44,6 +44,7 @@ export function encodeBatch(
   frameBytes: number,
   salt: number,
   hasher: Hasher,
+  allocate?: Allocate,
 ): EncodedBatch {
   const sequence = before.sequence + 1;
   const head = new Uint8Array(BATCH_HEAD_BYTES);
@@ -54,7 +55,7 @@ export function encodeBatch(
   view.setUint32(16, before.digest, true);
   view.setUint32(20, table.length, true);
   view.setUint32(24, frameBytes, true);
-  const writer = new SectorWriter(BATCH_HEAD_BYTES + table.length + frameBytes);
+  const writer = new SectorWriter(BATCH_HEAD_BYTES + table.length + frameBytes, allocate);
   writer.write(head);
   writer.write(table);
   for (const frame of frames) writer.write(frame);

@@ -30,14 +30,20 @@ export function offsetOf(place: number): number {
   return Math.floor(place / SECTOR_PAYLOAD) * SECTOR_BYTES + PAYLOAD_AT + (place % SECTOR_PAYLOAD);
 }
 
+/** Returns an array of `length` bytes, with any contents. */
+export type Allocate = (length: number) => Uint8Array;
+
 /** Lays bytes out in sectors. */
 export class SectorWriter {
   readonly bytes: Uint8Array;
   #at = PAYLOAD_AT;
   #leftInSector = SECTOR_PAYLOAD;
 
-  constructor(payloadBytes: number) {
-    this.bytes = new Uint8Array(sectorsFor(payloadBytes) * SECTOR_BYTES);
+  /** @param payloadBytes the exact number of bytes that will be written. */
+  constructor(payloadBytes: number, allocate?: Allocate) {
+    const length = sectorsFor(payloadBytes) * SECTOR_BYTES;
+    // Only the last sector has padding, and all other bytes are overwritten.
+    this.bytes = allocate?.(length).fill(0, length - SECTOR_BYTES) ?? new Uint8Array(length);
   }
 
   write(source: Uint8Array): void {
@@ -62,7 +68,7 @@ export class SectorWriter {
    */
   seal(hasher: Hasher, sequence: number, salt: number): number {
     const { bytes } = this;
-    const view = new DataView(bytes.buffer);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const sums = new Uint8Array((bytes.length / SECTOR_BYTES) * 4);
     for (let at = 0, i = 0; at < bytes.length; at += SECTOR_BYTES, i++) {
       view.setUint32(at, sequence >>> 0, true);

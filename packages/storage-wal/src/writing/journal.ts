@@ -16,6 +16,7 @@ import { BATCH_HEAD_BYTES, batchSectors, type ChainEnd, encodeBatch } from '../f
 import { writeRecord } from '../format/records.ts';
 import { SECTOR_BYTES, SECTOR_PAYLOAD } from '../format/sector.ts';
 import type { GroupState } from '../group/group-state.ts';
+import { BatchBuffers } from './batch-buffers.ts';
 import { hardStateOf, type Operation } from './operation.ts';
 import { encodeSegmentHead, headSectors } from './segment-head.ts';
 
@@ -47,6 +48,7 @@ export class Journal {
   readonly groups: ReadonlyMap<GroupId, GroupState>;
   readonly #segments: SegmentFiles;
   readonly #hardStateFile: HardStateFile;
+  readonly #buffers = new BatchBuffers();
   /**
    * Called after each batch and when the journal is idle. Returns the housekeeping operations to write, or
    * null.
@@ -262,10 +264,20 @@ export class Journal {
     yield* this.#ensureSpace(sectors, frameBytes > 0 ? RESERVED_SECTORS : 0);
     const { current } = this.#segments;
     const frames = operations.flatMap((operation) => operation.frames);
-    const { bytes, end } = encodeBatch(this.#chainEnd, table, frames, frameBytes, current.salt, env.hasher);
+    const loan = this.#buffers.startLoan(frameBytes, current.file, env.hasher);
+    const { bytes, end } = encodeBatch(
+      this.#chainEnd,
+      table,
+      frames,
+      frameBytes,
+      current.salt,
+      env.hasher,
+      loan?.allocate,
+    );
     const started = env.clock.now();
     try {
       yield* writeAndSync(current.file, current.sectors * SECTOR_BYTES, bytes);
+      loan?.release();
       env.meter.observe('wal.sync_ms', env.clock.now() - started);
       env.meter.count('wal.bytes', bytes.length);
       yield* this.#recordHardStates(operations, end);

@@ -83,8 +83,12 @@ export class Latin1Writer {
   readonly #bytes: HostBuffer;
   #at = 0;
 
-  constructor(length: number) {
-    this.#bytes = Buffer.allocUnsafe(length);
+  /** @param target the array to write into, or the length of a new one. */
+  constructor(target: number | Uint8Array) {
+    this.#bytes =
+      typeof target === 'number'
+        ? Buffer.allocUnsafe(target)
+        : Buffer.from(target.buffer, target.byteOffset, target.length);
   }
 
   u8(value: number): this {

@@ -32,6 +32,11 @@ const MAX_NUMBER_BYTES = 32;
 const INITIAL_BUFFER_BYTES = 4 * 1024;
 /** A buffer larger than this is released once it is empty. */
 const MAX_IDLE_BUFFER_BYTES = 64 * 1024;
+/**
+ * A long argument is decoded as it arrives, in pieces of at least this size. Collecting its bytes would need
+ * large buffers, and V8 collects the whole heap after about every 64 MiB of those.
+ */
+const MIN_PIECE_BYTES = 16 * 1024;
 
 /** An oversized request is read and discarded up to this size, so that its connection can stay open. */
 const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
@@ -73,8 +78,10 @@ export class RespParser {
   #argumentBytes = 0;
   /** The memory of the parsed arguments. */
   #keptBytes = 0;
-  /** The length of the current bulk string, or -1 between two bulk strings. */
+  /** The unparsed bytes of the current bulk string, or -1 between two bulk strings. */
   #bulkBytes = -1;
+  /** The pieces of the current bulk string that are decoded already. */
+  #bulkStart = '';
   /** True while the rest of the array is being discarded. */
   #isDiscarding = false;
   /** The error message for the limit that the last returned request exceeded; null if it exceeded none. */
@@ -97,7 +104,8 @@ export class RespParser {
 
   /** The memory held for incomplete requests, including the overhead of their arguments. */
   get held(): number {
-    return this.buffered + this.#backlogBytes + (this.#arguments.length === 0 ? 0 : this.#keptBytes);
+    const parsedBytes = this.#bulkStart.length + (this.#arguments.length === 0 ? 0 : this.#keptBytes);
+    return this.buffered + this.#backlogBytes + parsedBytes;
   }
 
   /** True if no request is partly received. */
@@ -217,8 +225,9 @@ export class RespParser {
         this.#bulkBytes = this.#checkBulkLength(length);
         if (this.#limitError !== null) return this.#discardRest();
       }
-      if (this.#isDiscarding) {
+      if (this.#isDiscarding || (this.buffered >= MIN_PIECE_BYTES && this.buffered <= this.#bulkBytes)) {
         const passed = Math.min(this.#bulkBytes, this.buffered);
+        if (!this.#isDiscarding) this.#bulkStart += this.#buffer.toString('latin1', this.#offset, this.#end);
         this.#bulkBytes -= passed;
         this.#offset += passed;
         this.#searchFrom = this.#offset;
@@ -232,8 +241,10 @@ export class RespParser {
         throw new ProtocolError('expected CRLF after a bulk string');
       }
       if (!this.#isDiscarding) {
-        this.#arguments.push(this.#buffer.toString('latin1', this.#offset, end));
-        this.#keptBytes += WORD_OVERHEAD_BYTES + this.#bulkBytes;
+        const argument = this.#bulkStart + this.#buffer.toString('latin1', this.#offset, end);
+        this.#arguments.push(argument);
+        this.#keptBytes += WORD_OVERHEAD_BYTES + argument.length;
+        this.#bulkStart = '';
       }
       this.#offset = end + 2;
       this.#searchFrom = this.#offset;
