@@ -3,6 +3,7 @@ import type { Scheduler } from '@smalti/core';
 import { IdlePacer } from './idle-pacer.ts';
 import { inModuleScope } from './module-scope.ts';
 import { performance, setImmediate } from './real-timers.ts';
+import { completeDiskCall } from './threads/thread-claim.ts';
 
 /**
  * The maximum number of rounds of end-of-turn work in one event loop turn. Work scheduled after that waits
@@ -22,6 +23,12 @@ export class NodeScheduler implements Scheduler {
     // Deno does not measure the idle time. A loop that counts as always idle is not paced.
     idleMs: () => perfHooks.performance.nodeTiming.idleTime ?? performance.now(),
     afterTurn: (done) => void setImmediate(done).unref(),
+    awaitDisk: (maxMs) => {
+      if (!completeDiskCall(maxMs)) return false;
+      // A store reports the end of a job as end-of-turn work.
+      inModuleScope(() => this.#runRounds());
+      return true;
+    },
   });
   #endOfTurnWork: (() => void)[] = [];
   #isScheduled = false;
@@ -42,6 +49,15 @@ export class NodeScheduler implements Scheduler {
   }
 
   #run(): void {
+    try {
+      this.#runRounds();
+    } finally {
+      this.#isScheduled = false;
+      if (this.#endOfTurnWork.length > 0) this.#scheduleRun();
+    }
+  }
+
+  #runRounds(): void {
     let done = 0;
     let round: (() => void)[] = [];
     try {
@@ -53,8 +69,6 @@ export class NodeScheduler implements Scheduler {
     } finally {
       // If a task threw, the rest of its round still runs, in order, in the next event loop turn.
       if (done < round.length) this.#endOfTurnWork = [...round.slice(done), ...this.#endOfTurnWork];
-      this.#isScheduled = false;
-      if (this.#endOfTurnWork.length > 0) this.#scheduleRun();
     }
   }
 }

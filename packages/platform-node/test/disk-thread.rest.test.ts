@@ -12,7 +12,13 @@ import { type NodeDiskOptions, nodeHasher, openDisk } from '../src/index.ts';
 import { replaceTimers } from '../src/real-timers.ts';
 import { MAX_UNCLAIMED_MS, startThreadsEarly } from '../src/threads/early-threads.ts';
 import type { HashedBytes } from '../src/threads/system-calls.ts';
-import { examinePath, MAX_IDLE_MS, MAX_THREADS, ThreadClaim } from '../src/threads/thread-claim.ts';
+import {
+  completeDiskCall,
+  examinePath,
+  MAX_IDLE_MS,
+  MAX_THREADS,
+  ThreadClaim,
+} from '../src/threads/thread-claim.ts';
 
 beforeAll(() => replaceTimers(globalThis));
 
@@ -46,6 +52,14 @@ threads.Worker = class extends threads.Worker {
       workerData: { ...options?.workerData, gate },
     });
     workers.push(this);
+  }
+};
+
+const replyPorts: threads.MessagePort[] = [];
+threads.MessageChannel = class extends threads.MessageChannel {
+  constructor() {
+    super();
+    replyPorts.push(this.port1);
   }
 };
 
@@ -188,10 +202,25 @@ describe('the thread of a disk', () => {
     const contextOf = (name: string, submit: (done: () => void) => void) =>
       new Promise((resolve) => request.run(name, submit, () => resolve(request.getStore())));
     const beforeStart = ['a', 'b'].map((name) => contextOf(name, (done) => disk.list('', done)));
-    const ofThread = contextOf('listener', (done) => workers[0]?.once('message', done));
+    const ofThread = contextOf('listener', (done) => replyPorts.at(-1)?.once('message', done));
     expect(await Promise.all([...beforeStart, ofThread])).toEqual(['a', 'b', undefined]);
     const file = await createFile();
     expect(await contextOf('c', (done) => file.writeAndSync(0, BYTES, done))).toBe('c');
+  });
+
+  it('completes a chain of calls within one turn on request, and gives up on a hung call', async () => {
+    faults = "hangOnce('fdatasyncSync')";
+    const file = await createFile();
+    expect(completeDiskCall(60_000)).toBe(false);
+    const events: unknown[] = [];
+    file.writeAndSync(0, BYTES, (error) => {
+      events.push(error);
+      file.readAt(0, 9, (_, bytes) => events.push(bytes));
+    });
+    expect([completeDiskCall(1), events]).toEqual([false, []]);
+    endHang();
+    while (completeDiskCall(60_000));
+    expect(events).toEqual([null, BYTES]);
   });
 
   it('lets the event loop turn during a chain of calls', async () => {

@@ -93,8 +93,8 @@ describe('time slices of 1 ms', () => {
     ['stay short in an idle loop', { idleMs: 100 }, [1]],
     ['do not grow with each other', { jobs: 8 }, Array(8).fill(1)],
     ['grow to a quarter of a turn', { busyMs: 31 }, [10]],
-    ['stay below 30 ms', { busyMs: 300 }, [29]],
-    ['share those 30 ms evenly', { busyMs: 300, jobs: 4 }, [7, 7, 7, 7]],
+    ['stay below 50 ms', { busyMs: 300 }, [49]],
+    ['share those 50 ms evenly', { busyMs: 300, jobs: 4 }, [12, 12, 12, 12]],
   ])('%s', (_, load, expected) => {
     expect(createLoop().runTurns(load)).toEqual(expected);
   });
@@ -113,6 +113,69 @@ describe('time slices of 1 ms', () => {
     runTurns({ busyMs: 100, jobs: 0 });
     expect(waiting).toEqual([]);
     expect(runSlice()).toBe(1);
+  });
+});
+
+describe('a job that makes ten disk calls after every 40 ms of work', () => {
+  /** Runs 100 turns of a host. Returns the job's share of the time, its cycles, and its longest turn. */
+  function runHost(turnMs: (turn: number) => number, callMs = 1) {
+    let now = 0;
+    const clock = { now: () => now };
+    const waiting: (() => void)[] = [];
+    const job = { workMs: 40, calls: 0, callEndsAt: 0, cycles: 0 };
+    const pacer = new IdlePacer({
+      ...clock,
+      idleMs: () => 0,
+      afterTurn: (done) => waiting.push(done),
+      awaitDisk(maxMs) {
+        if (job.calls === 0) return false;
+        now = Math.min(now + maxMs, Math.max(now, job.callEndsAt));
+        return endCall();
+      },
+    });
+    function runSlice(): void {
+      const slice = new TimeSlice(clock, { pacer, endOfTurn() {}, nextTurn() {} }, { ms: 1, most: 1 });
+      do now += 1;
+      while (--job.workMs > 0 && !slice.did(1));
+      pacer.worked(slice.elapsedMs);
+      if (job.workMs === 0)
+        Object.assign(job, { workMs: 40, calls: 10, callEndsAt: now + callMs, cycles: job.cycles + 1 });
+    }
+    function endCall(): boolean {
+      if (now < job.callEndsAt) return false;
+      job.callEndsAt = now + callMs;
+      if (--job.calls === 0) runSlice();
+      return true;
+    }
+    const jobMs = Array.from({ length: 100 }, (_, turn) => {
+      now += turnMs(turn);
+      const began = now;
+      if (job.calls === 0) runSlice();
+      else endCall();
+      for (const done of waiting.splice(0)) done();
+      return now - began;
+    });
+    const share = jobMs.reduce((sum, ms) => sum + ms) / now;
+    return { share, cycles: job.cycles, longestMs: Math.max(...jobMs), lastMs: jobMs.at(-1) };
+  }
+
+  it.each([45, 100, 150])('gets a quarter of the time beside turns of %d ms', (turnMs) => {
+    const { share, cycles, longestMs } = runHost(() => turnMs);
+    expect(share).toBeGreaterThan(0.22);
+    expect(longestMs).toBeLessThan(turnMs / 3 + 2);
+    // A cycle takes 50 ms.
+    expect(cycles).toBeGreaterThan((0.85 * 100 * turnMs) / 3 / 50);
+  });
+
+  it('never blocks a host with short turns, even after a single long one', () => {
+    const { longestMs } = runHost((turn) => (turn === 20 ? 500 : 20), 1_000);
+    expect(longestMs).toBeLessThan(7);
+  });
+
+  it('waits for a hung disk only within the budget, and only for a few turns', () => {
+    const { longestMs, lastMs } = runHost(() => 100, Number.POSITIVE_INFINITY);
+    expect(longestMs).toBeLessThan(100 / 3 + 2);
+    expect(lastMs).toBe(0);
   });
 });
 

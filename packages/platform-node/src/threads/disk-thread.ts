@@ -6,7 +6,7 @@
  */
 import * as fs from 'node:fs';
 import { devNull } from 'node:os';
-import type { Worker } from 'node:worker_threads';
+import type { MessagePort, Worker } from 'node:worker_threads';
 import { AsyncScope, inModuleScope } from '../module-scope.ts';
 import { readUnusedBytes } from '../process-settings.ts';
 import { clearInterval, setImmediate, setInterval, type Timeout } from '../real-timers.ts';
@@ -53,6 +53,8 @@ export class DiskThread {
   #startError: Error | null = null;
   #exitError: Error | null = null;
   readonly #memory = createSharedMemory();
+  /** Unlike the port of a `Worker`, this one can be read before the event loop polls it. */
+  #replies: MessagePort | null = null;
   readonly #callsBeforeStart: (() => void)[] = [];
   /**
    * A completed call's callback is cleared. The outgrown tables of a `Map` would otherwise keep it, and the
@@ -66,6 +68,7 @@ export class DiskThread {
    * The replies from this id on are deferred. It is null until the first reply in a turn of the event loop.
    */
   #firstDeferredId: number | null = null;
+  #deferredCount = 0;
   #startTimer: Timeout | undefined;
 
   constructor() {
@@ -89,6 +92,20 @@ export class DiskThread {
    */
   get exitError(): Error | null {
     return this.#exitError;
+  }
+
+  /** True if a call is pending whose reply {@link takeReply} may deliver. Replies must keep their order. */
+  get expectsReply(): boolean {
+    return this.hasStarted && this.#pendingCalls.size > 0 && this.#deferredCount === 0;
+  }
+
+  /** Completes the next call if its reply has arrived, without waiting for the event loop. */
+  takeReply(): boolean {
+    if (!this.expectsReply) return false;
+    const { receiveMessageOnPort } = process.getBuiltinModule('node:worker_threads');
+    const received = receiveMessageOnPort(this.#replies as MessagePort);
+    if (received !== undefined) this.#settle(received.message)?.();
+    return received !== undefined;
   }
 
   call<Name extends CallName>(name: Name, args: CallArguments<Name>, done: Done<CallResult<Name>>): void {
@@ -129,10 +146,12 @@ export class DiskThread {
   #start(): void {
     // Bundlers treat the first argument of an imported `Worker` as a file name.
     const threads = process.getBuiltinModule('node:worker_threads');
+    const { port1, port2: replies } = new threads.MessageChannel();
     const worker = new threads.Worker(THREAD_PROGRAM, {
       eval: true,
       name: 'smalti disk',
-      workerData: this.#memory,
+      workerData: { ...this.#memory, replies },
+      transferList: [replies],
       // The application's preloaded modules must not run again, and its output streams get no further
       // listeners.
       execArgv: [],
@@ -148,8 +167,10 @@ export class DiskThread {
       cause ??= error;
       this.stop();
     };
-    worker.on('message', (reply: Reply) => this.#onReply(reply));
-    worker.on('error', onError).on('messageerror', onError);
+    this.#replies = port1;
+    port1.on('message', (reply: Reply) => this.#onReply(reply)).on('messageerror', onError);
+    port1.unref();
+    worker.on('error', onError);
     // Calls fail only after the exit, so that no write can follow the release of a directory's lock.
     worker.on('exit', (code) => this.#onExit(cause ?? new Error(`exit code ${code}`)));
     let samples = 0;
@@ -198,40 +219,43 @@ export class DiskThread {
     this.#pendingCalls.set(this.#nextId++, { done: inCurrentContext(done) });
   }
 
-  #onReply(reply: Reply): void {
-    if (typeof reply === 'number') {
-      this.#complete(reply, null, undefined);
-      return;
-    }
-    const [id, failure, value] = reply;
-    // Under Jest, the arrays in a message belong to another realm.
-    const own = isBytes(value) ? new Uint8Array(value.buffer, value.byteOffset, value.length) : value;
-    this.#complete(id, failure && Object.assign(new Error(failure.message), failure), own);
-  }
-
   /**
    * A port also delivers the messages that arrive while its listener runs, so a chain of calls could keep
    * timers and sockets waiting. The reply to a call from the same turn is therefore deferred. Deferring every
    * reply would cost each write a turn of a busy event loop.
    */
-  #complete(id: number, error: Error | null, value: unknown): void {
+  #onReply(reply: Reply): void {
+    const complete = this.#settle(reply);
+    if (complete === null) return;
+    if (this.#firstDeferredId === null) {
+      this.#firstDeferredId = this.#nextId;
+      setImmediate(this.#endTurn);
+    }
+    if ((typeof reply === 'number' ? reply : reply[0]) < this.#firstDeferredId) complete();
+    else {
+      // Replies keep their order, so that a successful sync cannot overtake a failed one.
+      this.#firstDeferredId = 0;
+      this.#deferredCount += 1;
+      setImmediate(() => {
+        this.#deferredCount -= 1;
+        complete();
+      });
+    }
+  }
+
+  /** Removes a pending call, and returns the function that runs its callback. */
+  #settle(reply: Reply): (() => void) | null {
+    const [id, failure, value] = typeof reply === 'number' ? [reply, null, undefined] : reply;
     const call = this.#pendingCalls.get(id);
-    if (call === undefined) return;
+    if (call === undefined) return null;
     const done = call.done as Done<unknown>;
     call.done = null;
     this.#pendingCalls.delete(id);
     if (id === this.#slotId) this.#slotId = null;
     if (this.#pendingCalls.size === 0) this.#worker?.unref();
-    if (this.#firstDeferredId === null) {
-      this.#firstDeferredId = this.#nextId;
-      setImmediate(this.#endTurn);
-    }
-    if (id < this.#firstDeferredId) done(error, value);
-    else {
-      // Replies keep their order, so that a successful sync cannot overtake a failed one.
-      this.#firstDeferredId = 0;
-      setImmediate(() => done(error, value));
-    }
+    // Under Jest, the arrays in a message belong to another realm.
+    const own = isBytes(value) ? new Uint8Array(value.buffer, value.byteOffset, value.length) : value;
+    return () => done(failure && Object.assign(new Error(failure.message), failure), own);
   }
 
   readonly #endTurn = (): void => {
@@ -239,6 +263,7 @@ export class DiskThread {
   };
 
   #onExit(cause: Error): void {
+    this.#replies?.close();
     if (this.#state !== 'started') {
       this.#failStart(cause);
       return;

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { clearTimeout, setTimeout, type Timeout } from '../real-timers.ts';
+import { clearTimeout, performance, setTimeout, type Timeout } from '../real-timers.ts';
 import { canUseThreads, DiskThread } from './disk-thread.ts';
 import { takeEarlyThread } from './early-threads.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
@@ -11,6 +11,8 @@ import { type CallArguments, type CallName, type CallResult, callInPool, type Do
 export const MAX_THREADS = 8;
 /** How long a thread without a claim waits for the next one before it ends. */
 export const MAX_IDLE_MS = 2_000;
+/** {@link completeDiskCall} looks for replies at this interval. */
+const REPLY_POLL_MS = 0.1;
 
 const claimsWithThread = new Set<ThreadClaim>();
 const idleThreads = new Map<DiskThread, Timeout>();
@@ -76,6 +78,22 @@ export class ThreadClaim {
     }, MAX_IDLE_MS).unref();
     idleThreads.set(thread, timer);
   }
+}
+
+/**
+ * Blocks until a call on any disk thread has ended, and runs its callback. Returns false after `maxMs`, and
+ * at once if no call is pending. Only the event loop may be on the caller's stack.
+ */
+export function completeDiskCall(maxMs: number): boolean {
+  const threads = [...claimsWithThread].flatMap(({ thread }) => (thread?.expectsReply ? [thread] : []));
+  if (threads.length === 0) return false;
+  const neverSignalled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  for (const deadline = performance.now() + maxMs; performance.now() < deadline;) {
+    // Each thread gets its turn, so that a busy log cannot starve a checkpoint.
+    if (threads.filter((thread) => thread.takeReply()).length > 0) return true;
+    Atomics.wait(neverSignalled, 0, 0, REPLY_POLL_MS);
+  }
+  return false;
 }
 
 function takeIdleThread(): DiskThread | null {

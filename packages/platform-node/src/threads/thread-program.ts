@@ -44,7 +44,7 @@ export function createSharedMemory(): SharedMemory {
 export const THREAD_PROGRAM: string = `
 const fs = process.getBuiltinModule('node:fs');
 const { parentPort, receiveMessageOnPort, workerData } = process.getBuiltinModule('node:worker_threads');
-const { signals, slotHeader, slotBytes } = workerData;
+const { signals, slotHeader, slotBytes, replies } = workerData;
 
 // This thread rarely collects garbage, so it frees its buffers itself.
 const free = (bytes) => bytes.buffer.transfer?.(0);
@@ -100,13 +100,13 @@ function answer(id, name, args) {
   try {
     value = (calls[name] ?? fs[name + 'Sync'])(...args);
   } catch ({ message, code, errno, syscall }) {
-    parentPort.postMessage([id, { message, code, errno, syscall }]);
+    replies.postMessage([id, { message, code, errno, syscall }]);
     return false;
   }
-  if (value === undefined) parentPort.postMessage(id);
+  if (value === undefined) replies.postMessage(id);
   else {
     const bytes = name === 'read' ? value.bytes : value;
-    parentPort.postMessage([id, null, value], ArrayBuffer.isView(bytes) ? [bytes.buffer] : []);
+    replies.postMessage([id, null, value], ArrayBuffer.isView(bytes) ? [bytes.buffer] : []);
   }
   return true;
 }
