@@ -103,10 +103,11 @@ async function scanTasks(root: CheckpointRoot, { store }: Target, log: GroupLog)
   return await replayWrites(state, HIDDEN_PREFIX, async ({ rows, time, version }) => {
     let hasSwitchKey = false;
     async function* watchedRows(): AsyncGenerator<StoredRow> {
-      for await (const row of rows) {
-        hasSwitchKey ||= row[0] === SWITCH_KEY;
-        yield row;
-      }
+      for await (const batch of rows)
+        for (const row of batch) {
+          hasSwitchKey ||= row[0] === SWITCH_KEY;
+          yield row;
+        }
     }
     const summary = await summarizeTasks(watchedRows(), time, Date.now());
     return { summary, time, version, hasSwitchKey };

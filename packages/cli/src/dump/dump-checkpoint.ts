@@ -2,13 +2,13 @@
 import { type ChunkName, cursor } from '@smalti/core';
 import { type CheckpointRoot, TreeBuilder } from '@smalti/core/checkpoint';
 import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
-import { type StoredRow, signatureOf } from '@smalti/machine/internal/offline';
+import { signatureOf } from '@smalti/machine/internal/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromCheckpoint, type Founding } from '@smalti/raft';
 import { StateSection } from '@smalti/raft/internal';
 import { awaitStore } from '../data-directory/await-store.ts';
 import type { NewNode } from '../data-directory/new-node.ts';
-import type { DumpHeader } from './dump-format.ts';
+import type { DumpHeader, RowBatches } from './dump-format.ts';
 
 /** Chunks are written to the store once they have this size together. */
 const BATCH_BYTES = 1024 * 1024;
@@ -43,7 +43,7 @@ export function rootOfDump({
 export async function storeRows(
   { store, founder }: NewNode,
   root: CheckpointRoot,
-  rows: AsyncIterable<StoredRow>,
+  rows: RowBatches,
   checkInterrupt: () => void,
 ): Promise<Founding> {
   let [batch, bytes] = [new Map<ChunkName, Uint8Array>(), 0];
@@ -58,11 +58,13 @@ export async function storeRows(
   };
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   try {
-    for await (const [key, value] of rows) {
-      for (const _ of builder.add({ key: Buffer.from(key, 'latin1'), value: Buffer.from(value, 'latin1') }))
+    for await (const sorted of rows)
+      for (const [key, value] of sorted) {
+        const item = { key: Buffer.from(key, 'latin1'), value: Buffer.from(value, 'latin1') };
+        if (!builder.addShort(item))
+          for (const _ of builder.add(item)) if (bytes >= BATCH_BYTES) await flush();
         if (bytes >= BATCH_BYTES) await flush();
-      if (bytes >= BATCH_BYTES) await flush();
-    }
+      }
     const sections = [{ name: StateSection.machine, ...builder.finish() }];
     const checkpoint = bootstrapFromCheckpoint({ ...root, sections }, founder, nodeHasher);
     for (const [name, chunk] of checkpoint.parts) batch.set(name, chunk);

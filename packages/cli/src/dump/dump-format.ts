@@ -14,6 +14,9 @@ const PIECE_LENGTH = 256 * 1024;
 /** An index or a time up to this value leaves the new cluster enough room to count on. */
 const MAX_HEADER_NUMBER = 2 ** 48;
 
+/** Rows travel in small batches, because awaiting each one would cost more than converting it. */
+export type RowBatches = AsyncIterable<readonly StoredRow[]>;
+
 export interface DumpHeader {
   readonly name: string;
   readonly version: number;
@@ -68,18 +71,20 @@ const END_FIELDS: Record<string, Field> = {
  */
 export async function writeDump(
   header: DumpHeader,
-  rows: AsyncIterable<StoredRow>,
+  rows: RowBatches,
   write: (bytes: Uint8Array, rows: number) => Promise<void>,
 ): Promise<ReadonlyMap<string, number>> {
   const counts = new Map<string, number>();
   const format = header.activation === undefined ? 1 : DUMP_FORMAT;
   let text = `${JSON.stringify({ smalti: 'dump', format, ...header })}\n`;
   let total = 0;
-  for await (const stored of rows) {
-    const row = toJsonRow(stored);
-    counts.set(row.map, (counts.get(row.map) ?? 0) + 1);
-    total += 1;
-    text += `${JSON.stringify(row)}\n`;
+  for await (const batch of rows) {
+    for (const stored of batch) {
+      const row = toJsonRow(stored);
+      counts.set(row.map, (counts.get(row.map) ?? 0) + 1);
+      total += 1;
+      text += `${JSON.stringify(row)}\n`;
+    }
     if (text.length < PIECE_LENGTH) continue;
     await write(Buffer.from(text), total);
     text = '';
@@ -138,12 +143,13 @@ export function describeDump({ name, version, index, time, leadMs, counts }: Dum
 }
 
 function checkFields<T>(subject: string, line: Line, fields: Record<string, Field>): T {
-  const unknown = Object.keys(line).find((name) => !Object.hasOwn(fields, name));
-  if (unknown !== undefined)
-    throw new TypeError(
-      `${subject} has the unknown field ${JSON.stringify(unknown)}; its fields are ${Object.keys(fields).join(', ')}`,
-    );
-  for (const [name, [rule, accepts]] of Object.entries(fields)) {
+  for (const name in line)
+    if (!Object.hasOwn(fields, name))
+      throw new TypeError(
+        `${subject} has the unknown field ${JSON.stringify(name)}; its fields are ${Object.keys(fields).join(', ')}`,
+      );
+  for (const name in fields) {
+    const [rule, accepts] = fields[name] as Field;
     const value = line[name];
     if (value !== undefined && accepts(value)) continue;
     const shown =

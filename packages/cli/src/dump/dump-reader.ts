@@ -26,6 +26,7 @@ import {
 } from './dump-format.ts';
 import { asBuffer, RowSorter, type SequencedRow } from './row-sorter.ts';
 
+const LF = 10;
 const MAX_LINE_BYTES = 256 * 1024 * 1024;
 /** A message may quote the file, so it is cut at this many characters. */
 const MAX_MESSAGE_LENGTH = 10_000;
@@ -54,20 +55,27 @@ export class DumpReader {
   readonly #file: BackupFile;
   readonly #progress: ProgressCallback;
   readonly #sorter = new RowSorter();
-  readonly #lines: AsyncGenerator<Buffer, undefined>;
-  #lineNumber = 1;
+  readonly #blocks: AsyncGenerator<Buffer, undefined>;
+  /**
+   * The current block of whole lines, and the offset of its next line, which is past the end after the last.
+   */
+  #block: Buffer = Buffer.alloc(0);
+  #lineStart = 1;
+  #isBlockUtf8 = true;
+  /** The number of the line that was read last. */
+  #lineNumber = 0;
   #hasHeader = false;
 
   constructor(file: BackupFile, progress: ProgressCallback) {
     this.#file = file;
     this.#progress = progress;
-    this.#lines = this.#splitLines();
+    this.#blocks = this.#readBlocks();
   }
 
   /** @throws SmaltiError `STORAGE_FOREIGN` if the file is no dump; `STORAGE_VERSION`; `STORAGE_CORRUPT`. */
   async readHeader(): Promise<DumpHeader> {
     const start = asBuffer(await this.#file.read(0, 4)).toString('hex');
-    for (const [pattern, cause] of ENCODED_FILES) if (pattern.test(start)) throw this.#error(cause);
+    for (const [pattern, cause] of ENCODED_FILES) if (pattern.test(start)) throw this.#error(cause, 1);
     const line = await this.#nextLine();
     if (line === null) throw this.#error('it is empty');
     if (line.smalti !== 'dump')
@@ -84,7 +92,7 @@ export class DumpReader {
     const counts = new Map<string, number>();
     const firstLines = new Map<string, number>();
     for (;;) {
-      const line = await this.#nextLine();
+      const line = this.#nextLineInBlock() ?? (await this.#nextLine());
       if (line === null)
         throw this.#error(
           `the dump is truncated, because it has no end line: use a complete copy. If you removed that line on purpose, append ${formatEnd(counts)}`,
@@ -106,24 +114,29 @@ export class DumpReader {
   }
 
   /**
-   * Yields the rows in the order of the store.
+   * Yields batches of rows in the order of the store.
    * @throws SmaltiError `STORAGE_CORRUPT` for a duplicate key.
    */
-  async *sortedRows(activity = 'storing rows'): AsyncGenerator<StoredRow> {
-    const rows = this.#sorter.sorted();
+  async *sortedRows(activity = 'storing rows'): AsyncGenerator<readonly StoredRow[]> {
     let done = 0;
-    for (let next = (await rows.next()).value; next !== undefined;) {
-      const { key } = next;
-      let derived: string | undefined;
-      let given: SequencedRow | undefined;
-      for (; next?.key === key; next = (await rows.next()).value) {
-        if (given !== undefined) throw this.#duplicateError(given, next);
-        if (next.sequence === DERIVED_SEQUENCE) derived = next.value;
-        else given = next;
-        this.#progress(++done, this.#sorter.size, activity, 'entries');
+    /** The rows of the last key, which may have more in the next batch. */
+    let derived: SequencedRow | undefined;
+    let given: SequencedRow | undefined;
+    for await (const sorted of this.#sorter.sorted()) {
+      const batch: StoredRow[] = [];
+      for (const row of sorted) {
+        if (row.key !== (given ?? derived)?.key) {
+          addMerged(batch, derived, given);
+          derived = given = undefined;
+        }
+        if (given !== undefined) throw this.#duplicateError(given, row);
+        if (row.sequence === DERIVED_SEQUENCE) derived = row;
+        else given = row;
       }
-      if (derived !== undefined) yield [key, reconcileDerived(derived, given?.value ?? derived)];
-      else if (given !== undefined && !isDerivedKey(key)) yield [key, given.value];
+      done += sorted.length;
+      if (done === this.#sorter.size) addMerged(batch, derived, given);
+      this.#progress(done, this.#sorter.size, activity, 'entries');
+      yield batch;
     }
   }
 
@@ -147,35 +160,51 @@ export class DumpReader {
   /** Parses the next line that is not blank. Returns null at the end of the file. */
   async #nextLine(): Promise<Record<string, unknown> | null> {
     for (;;) {
-      const { value: bytes } = await this.#lines.next();
-      if (bytes === undefined) return null;
-      if (!isUtf8(bytes))
+      const line = this.#nextLineInBlock();
+      if (line !== null) return line;
+      const { value: block } = await this.#blocks.next();
+      if (block === undefined) return null;
+      this.#block = block;
+      this.#lineStart = 0;
+      this.#isBlockUtf8 = isUtf8(block);
+    }
+  }
+
+  /** Like `#nextLine`, but returns null at the end of the current block. */
+  #nextLineInBlock(): Record<string, unknown> | null {
+    const block = this.#block;
+    while (this.#lineStart <= block.length) {
+      const start = this.#lineStart;
+      const found = block.indexOf(LF, start);
+      const end = found < 0 ? block.length : found;
+      this.#lineStart = end + 1;
+      this.#lineNumber += 1;
+      if (!this.#isBlockUtf8 && !isUtf8(block.subarray(start, end)))
         throw this.#error(
           this.#hasHeader
             ? 'the line is not valid UTF-8: save the dump in that encoding'
             : 'it has binary data of another format, or a damaged beginning',
         );
       // Trimming also removes a byte order mark.
-      const text = bytes.toString().trim();
+      const text = block.toString('utf8', start, end).trim();
       if (text !== '') return this.#check(() => parseLine(text));
     }
+    return null;
   }
 
-  async *#splitLines(): AsyncGenerator<Buffer, undefined> {
+  /** Yields blocks of whole lines, each without its last line feed. */
+  async *#readBlocks(): AsyncGenerator<Buffer, undefined> {
     const parts: Buffer[] = [];
     let done = 0;
     for await (const piece of this.#file.pieces()) {
-      let rest = asBuffer(piece);
-      for (let end = rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n')) {
-        const last = rest.subarray(0, end);
-        yield parts.length === 0 ? last : Buffer.concat([...parts.splice(0), last]);
-        this.#lineNumber += 1;
-        rest = rest.subarray(end + 1);
-      }
-      parts.push(rest);
+      const bytes = asBuffer(piece);
+      const end = bytes.lastIndexOf(LF);
+      if (end >= 0) yield Buffer.concat([...parts.splice(0), bytes.subarray(0, end)]);
+      parts.push(bytes.subarray(end + 1));
       if (parts.reduce((sum, { length }) => sum + length, 0) > MAX_LINE_BYTES)
         throw this.#error(
           `the line has more than ${MAX_LINE_BYTES} bytes: put each row on a line of its own`,
+          this.#lineNumber + 1,
         );
       await this.#sorter.spillIfFull();
       done += piece.length;
@@ -227,6 +256,17 @@ export async function verifyDump(file: BackupFile, progress: ProgressCallback): 
   } finally {
     await reader.close();
   }
+}
+
+/** Adds the row to store for one key, if there is one, given the derived row and the row from the file. */
+function addMerged(
+  batch: StoredRow[],
+  derived: SequencedRow | undefined,
+  given: SequencedRow | undefined,
+): void {
+  if (derived !== undefined)
+    batch.push([derived.key, reconcileDerived(derived.value, (given ?? derived).value)]);
+  else if (given !== undefined && !isDerivedKey(given.key)) batch.push([given.key, given.value]);
 }
 
 function parseLine(text: string): Record<string, unknown> {

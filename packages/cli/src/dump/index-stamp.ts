@@ -58,7 +58,8 @@ async function areIndexesTrusted({
   const state = await openStoredState(stores, cluster, signature);
   let trust = new IndexTrust(old.checkpointTerm);
   let stamp: string | undefined;
-  for await (const [, value] of checkpointRows(state, [[STAMP_KEY, `${STAMP_KEY}\0`]])) stamp = value;
+  for await (const rows of checkpointRows(state, [[STAMP_KEY, `${STAMP_KEY}\0`]]))
+    for (const [, value] of rows) stamp = value;
   const machine = recordingMachine(
     signature,
     (writes, term) => {

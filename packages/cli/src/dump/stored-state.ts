@@ -20,6 +20,7 @@ import {
 import { type CheckpointRoot, openRoot, walkTree } from '@smalti/core/checkpoint';
 import { NODE_CHECKPOINT_FORMAT } from '@smalti/core/internal';
 import { walkRange } from '@smalti/core-internal';
+import { latin1Of } from '@smalti/keyspace/internal/wire';
 import {
   ENTRY_KEY_RANGE,
   HIDDEN_PREFIX,
@@ -31,7 +32,9 @@ import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import type { GroupStores, Platform } from '@smalti/raft';
 import { OfflineReplay, SessionTable, SessionTableReader, StateSection } from '@smalti/raft/internal';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { asBuffer, RowSorter } from './row-sorter.ts';
+import { BatchCursor } from './batch-cursor.ts';
+import type { RowBatches } from './dump-format.ts';
+import { RowSorter, type SequencedRow } from './row-sorter.ts';
 
 /** No stored value is empty, so this one stands for a deletion. */
 const DELETED = '';
@@ -58,7 +61,7 @@ export interface ReplayedState {
   readonly version: number;
   readonly activation: number;
   /** The rows come in the order of their keys, and can be read once. */
-  readonly rows: AsyncIterable<StoredRow>;
+  readonly rows: RowBatches;
   /**
    * The name of the first command in the form of `defineMachine` that needs its handler, or null. After such
    * a command, the rows are complete only for Smalti's own maps, whose keys start with `HIDDEN_PREFIX`.
@@ -162,8 +165,8 @@ export async function replayHandlers(state: StoredState, machine: AnyStateMachin
   initial.release();
   const position = await replay(state, machine);
   const snapshot = machine.createSnapshot(position.version);
-  async function* rows(): AsyncGenerator<StoredRow> {
-    for (let at = 0; at < snapshot.length; at++) yield* snapshot.items(at, at + 1).map(toRow);
+  async function* rows(): RowBatches {
+    for (let at = 0; at < snapshot.length; at++) yield snapshot.items(at, at + 1).map(toRow);
   }
   return { ...position, rows: withoutRebuilt(rows()), unappliedCommand: null };
 }
@@ -200,8 +203,8 @@ function rangesWithoutEntries(prefix: '' | typeof HIDDEN_PREFIX): KeyRange[] {
   ];
 }
 
-async function* withoutRebuilt(rows: AsyncIterable<StoredRow>): AsyncGenerator<StoredRow> {
-  for await (const row of rows) if (!isRebuiltKey(row[0])) yield row;
+async function* withoutRebuilt(rows: RowBatches): RowBatches {
+  for await (const batch of rows) yield batch.filter((row) => !isRebuiltKey(row[0]));
 }
 
 /**
@@ -209,31 +212,42 @@ async function* withoutRebuilt(rows: AsyncIterable<StoredRow>): AsyncGenerator<S
  * the sequence number 0.
  */
 async function* mergeWrites(
-  checkpoint: AsyncIterator<StoredRow, undefined>,
+  checkpoint: AsyncIterator<readonly StoredRow[], undefined>,
   sorter: RowSorter,
   isCleared: (key: string, writtenAt: number) => boolean,
-): AsyncGenerator<StoredRow> {
-  const writes = sorter.sorted();
-  let [row, write] = [(await checkpoint.next()).value, (await writes.next()).value];
-  for (;;) {
-    let latest = write;
-    if (row !== undefined && (write === undefined || row[0] <= write.key)) {
-      latest = { key: row[0], sequence: 0, value: row[1] };
-      row = (await checkpoint.next()).value;
+): RowBatches {
+  const [rows, writes] = [new BatchCursor(checkpoint), new BatchCursor(sorter.sorted())];
+  let batch: StoredRow[] = [];
+  let latest: SequencedRow | undefined;
+  do {
+    if (rows.needsBatch || writes.needsBatch) {
+      yield batch;
+      batch = [];
+      await rows.fill();
+      await writes.fill();
     }
-    if (latest === undefined) return;
-    const { key } = latest;
-    for (; write?.key === key; write = (await writes.next()).value) latest = write;
-    if (latest.value !== DELETED && !isCleared(key, latest.sequence)) yield [key, latest.value];
-  }
+    const [row, write] = [rows.current, writes.current];
+    const isRowNext = row !== undefined && (write === undefined || row[0] <= write.key);
+    const next = isRowNext ? { key: row[0], sequence: 0, value: row[1] } : write;
+    (isRowNext ? rows : writes).advance();
+    if (
+      latest !== undefined &&
+      latest.key !== next?.key &&
+      latest.value !== DELETED &&
+      !isCleared(latest.key, latest.sequence)
+    )
+      batch.push([latest.key, latest.value]);
+    latest = next;
+  } while (latest !== undefined);
+  yield batch;
 }
 
 export async function* checkpointRows(
   state: StoredState,
   ranges: readonly KeyRange[],
-): AsyncGenerator<StoredRow, undefined> {
+): AsyncGenerator<readonly StoredRow[], undefined> {
   for (const range of ranges)
-    for await (const items of sectionItems(state, StateSection.machine, range)) yield* items.map(toRow);
+    for await (const items of sectionItems(state, StateSection.machine, range)) yield items.map(toRow);
 }
 
 async function* sectionItems(
@@ -258,5 +272,5 @@ async function* sectionItems(
 }
 
 function toRow({ key, value }: SnapshotItem): StoredRow {
-  return [asBuffer(key).toString('latin1'), asBuffer(value).toString('latin1')];
+  return [latin1Of(key, 0), latin1Of(value, 0)];
 }

@@ -52,6 +52,13 @@ describe('the reader of dumps', () => {
     ['with a line that spans two reads', SAMPLE.replace('"title":', `$&${' '.repeat(1024 * 1024)}`)],
   ])('reads the sample %s', async (_, dump) => expect(await rewrite(dump)).toBe(SAMPLE));
 
+  it('counts lines across reads, and reports the first mistake in a read that has invalid UTF-8', async () => {
+    const start = `${LINES[0]}\n${`${' '.repeat(999)}\n`.repeat(1_500)}`;
+    const latin1 = (rest: string): Buffer => Buffer.from(start + rest, 'latin1');
+    await expect(rewrite(latin1('\n"\xe9"\n'))).rejects.toThrow(':1503: the line is not valid UTF-8');
+    await expect(rewrite(latin1('[]\n"\xe9"\n'))).rejects.toThrow(':1502: a dump has one JSON object');
+  });
+
   it('keeps the activation of format 2', async () =>
     expect(await rewrite(ACTIVATED_SAMPLE)).toBe(ACTIVATED_SAMPLE));
 

@@ -116,7 +116,8 @@ function writes(values: Record<string, number | null>, cleared: string[] = []): 
 
 async function collect(state: ReplayedState) {
   const rows: string[] = [];
-  for await (const row of state.rows) rows.push(Object.values(toJsonRow(row)).join(' '));
+  for await (const batch of state.rows)
+    for (const row of batch) rows.push(Object.values(toJsonRow(row)).join(' '));
   return { ...state, rows };
 }
 
