@@ -15,6 +15,7 @@ import {
   type KvQuery,
   type KvResult,
   kvResults,
+  OK,
 } from '@smalti/keyspace/internal/wire';
 import { lostPagesError } from './calls.ts';
 import type { Connection } from './connection.ts';
@@ -149,10 +150,17 @@ function observe({ subscriptions }: Connection, query: ObservedQuery): Observati
   const changed = new Notifier();
   let current: KvResult | undefined;
   let failure: SmaltiError | null = null;
+  let demand: number | null = null;
+  /** The placeholder `OK` ends a worker's turn, and the node then waits for a new demand. */
+  let hasTurnEnded = false;
   const id = subscriptions.add({
     request: () => ({ observe: encode(query) }),
+    requested(id) {
+      if (demand !== null) subscriptions.grant(id, demand);
+    },
     receive({ answer }) {
       if (answer != null) current = decodePlaced(answer).result;
+      hasTurnEnded ||= current?.kind === OK.kind;
       changed.notify();
     },
     fail(error) {
@@ -166,6 +174,12 @@ function observe({ subscriptions }: Connection, query: ObservedQuery): Observati
       return current;
     },
     changed: changed.listen,
+    demand(jobs) {
+      if (jobs === demand && (jobs === 0 || !hasTurnEnded)) return;
+      demand = jobs;
+      hasTurnEnded = false;
+      subscriptions.grant(id, jobs);
+    },
     close: () => subscriptions.remove(id),
   };
 }

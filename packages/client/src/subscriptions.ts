@@ -21,6 +21,8 @@ export interface Subscription {
   readonly query?: Uint8Array;
   /** Returns the request for the current connection. */
   request(): OutgoingRequest;
+  /** Called after each request, with the id of the subscription. */
+  requested?(id: number): void;
   receive(reply: Reply): void;
   /** Called when the node has sent every change up to this log index. */
   caughtUp?(index: number): void;
@@ -64,6 +66,11 @@ export class Subscriptions {
 
   remove(id: number): void {
     if (this.#byId.delete(id) && !this.#unsent.delete(id)) this.link.send({ id, cancel: true });
+  }
+
+  /** Sends a credit if the current connection has the subscription. */
+  grant(id: number, credit: number): void {
+    if (this.#byId.has(id) && !this.#unsent.has(id)) this.link.send({ id, credit });
   }
 
   /** Must be called on each new connection, and at each tick. */
@@ -110,6 +117,7 @@ export class Subscriptions {
       { id, ...request },
       (request.follow?.subject ?? request.observe ?? request.subscribe)?.length ?? 0,
     );
+    subscription.requested?.(id);
   }
 }
 

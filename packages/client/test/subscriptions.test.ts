@@ -1,5 +1,5 @@
 import { silentLogger } from '@smalti/core';
-import { kvResults } from '@smalti/keyspace/internal/wire';
+import { kvResults, OK } from '@smalti/keyspace/internal/wire';
 import { expect, it } from 'vitest';
 import { Connection } from '../src/connection.ts';
 import type { ClientPlatform, SocketEvents } from '../src/platform.ts';
@@ -187,4 +187,24 @@ it('a topic drops the messages whose ids it has passed, and delivers those witho
     await advance(10_000);
   }
   expect(values).toEqual([0, 3, 4, 5, 6]);
+});
+
+it('a worker repeats its demand on each connection, and whenever the node has ended its turn', async () => {
+  const nodes = new ScriptedNodes();
+  await nodes.open();
+  const demands = () => nodes.requests.splice(0).flatMap(({ credit }) => credit ?? []);
+  nodes.client
+    .queue('q')
+    .work(() => {}, { concurrency: 3 })
+    .catch(() => {});
+  await advance(10);
+  const { id } = nodes.requests.find(({ observe }) => observe != null) ?? {};
+  expect(demands()).toEqual([0, 3]);
+  const replies = [{ id, answer: { results: [kvResults.encode(OK)] } }];
+  nodes.sockets[0]?.received(encodeNodeFrame({ replies, online: true }));
+  await advance(10);
+  expect(demands()).toEqual([3]);
+  nodes.disconnect();
+  await advance(100);
+  expect(demands()).toEqual([3]);
 });

@@ -5,7 +5,8 @@
 
 export { onAbort } from '@smalti/core';
 export type { TopicListener, TopicPort } from './backend/keyspace-client.ts';
-export { BARRIER, conditionsOn, LocalFeed, observedKeys, workersIn } from './backend/local-view.ts';
+export { BARRIER, conditionsOn, LocalFeed, workersIn } from './backend/local-view.ts';
+export { Observers, observedKeys } from './backend/observers.ts';
 export type * from './backend/state-view.ts';
 export {
   CALL_OPTIONS,

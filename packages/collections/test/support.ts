@@ -1,6 +1,7 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import type { KeyspaceClient } from '../src/backend/keyspace-client.ts';
+import { Observers } from '../src/backend/observers.ts';
 import { type Collections, KvMachine } from '../src/index.ts';
 import { backend } from './backend.ts';
 
@@ -45,7 +46,7 @@ export function setUp(overrides: Partial<KeyspaceClient> = {}): {
     conditionOn: (key, member) => machine.conditionOn(key, member),
     holds: (condition) => machine.holds(condition),
     changes: machine.changes,
-    systemChanges: machine.systemChanges,
+    observers: new Observers({ machine, clock: overrides.clock ?? clock, random, time: () => client.time() }),
     clock,
     random,
     ended: end.signal,

@@ -99,6 +99,7 @@ export {
   waiterRefreshMs,
   waitersKey,
 } from './types/locks/lock-keys.ts';
+export type { FirstWaiter } from './types/locks/waiters.ts';
 export { decodeRunNote } from './types/schedules/run-note.ts';
 export {
   alreadyRunUntil,

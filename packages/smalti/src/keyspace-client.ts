@@ -1,5 +1,6 @@
 import type { KvMachine, KvResult } from '@smalti/collections';
 import type { KeyspaceClient } from '@smalti/collections/internal';
+import { Observers } from '@smalti/collections/internal/backend';
 import type { Clock, Logger } from '@smalti/core';
 import { typedTopics } from '@smalti/node/internal';
 import type { Member } from '@smalti/node/internal/types';
@@ -41,9 +42,7 @@ export function createKeyspaceClient(member: ClientDeps, logger: Logger): Keyspa
     get changes() {
       return machine.changes;
     },
-    get systemChanges() {
-      return machine.systemChanges;
-    },
+    observers: new Observers({ machine, clock, random, time: () => group.time }),
     countWorkers: (queue, workers) => workerCounts.add(queue, workers),
     topics: typedTopics(broker, calls),
     clock,

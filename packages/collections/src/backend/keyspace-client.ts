@@ -2,6 +2,7 @@ import type { Clock, Logger, Random, SmaltiError } from '@smalti/core';
 import type { Changes, KvCommand, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
 import type { CallOptions, ReadConsistency } from '../calls/call-options.ts';
 import type { Placed } from '../calls/results.ts';
+import type { Observers } from './observers.ts';
 
 /** The connection of the typed API to a group that runs the keyspace. */
 export interface KeyspaceClient {
@@ -33,8 +34,8 @@ export interface KeyspaceClient {
   holds(condition: KvCondition): boolean;
   /** The recent changes of the local replica. */
   readonly changes: Changes;
-  /** The recent changes of the system database, which holds locks and job queues. */
-  readonly systemChanges: Changes;
+  /** The observers of the local replica's locks and job queues. */
+  readonly observers: Observers;
   /**
    * Optional. Counts this many workers of a queue for the dashboard and the metrics, until the returned
    * function is called.

@@ -1,18 +1,10 @@
 import type { Clock } from '@smalti/core';
 import { withSignal } from '@smalti/core-internal';
-import {
-  CALENDAR_KEY,
-  type Changes,
-  type KvCondition,
-  type KvQuery,
-  leaseKey,
-  type QueuePart,
-  queueKey,
-  waitersKey,
-} from '@smalti/keyspace/internal/wire';
+import type { Changes, KvCondition, KvQuery } from '@smalti/keyspace/internal/wire';
 import { pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
-import { type Listen, untilAnswered } from '../waiting/deadline.ts';
+import { type Listen, Notifier, untilAnswered } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
+import type { Observer } from './observer.ts';
 import type {
   Backend,
   Feed,
@@ -50,32 +42,6 @@ export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'condit
   return members === null
     ? [state.conditionOn(key)]
     : members.map((member) => state.conditionOn(key, member));
-}
-
-/**
- * For each query, the parts of a queue's state whose changes can affect the result, and must therefore wake
- * the query's observers.
- */
-const QUEUE_PARTS_BY_QUERY: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
-  // The queue's indexes and rate limit log are not listed, because they change only together with the jobs or
-  // the settings.
-  jobs: ['jobs', 'suspects', /* mark: wakes-workers */ 'settings'],
-  getjobs: [/* mark: wakes-producers */ 'outcomes', 'progress', 'dead'],
-  jobevents: ['events'],
-  cancelledjobs: [/* mark: wakes-handlers */ 'cancelling'],
-} satisfies Record<Exclude<ObservedQuery['op'], 'lockturn' | 'schedule'>, readonly QueuePart[]>;
-
-/**
- * Returns the keys of the system database on which the result of a query depends; none if the query cannot be
- * observed.
- */
-export function observedKeys(query: KvQuery): readonly string[] {
-  if (query.op === 'lockturn') return [leaseKey(query.name), waitersKey(query.name)];
-  if (query.op === 'schedule') return [queueKey('schedule', query.name), CALENDAR_KEY];
-  if (!('name' in query)) return [];
-  const keys = (QUEUE_PARTS_BY_QUERY[query.op] ?? []).map((part) => queueKey(part, query.name));
-  // A job that was put for a date is due earlier when the calendar offset shrinks.
-  return query.op === 'jobs' ? [...keys, CALENDAR_KEY] : keys;
 }
 
 /**
@@ -133,15 +99,18 @@ class LocalView implements StateView {
   observe(query: ObservedQuery): Observation {
     const client = this.#client;
     const uncount = query.op === 'jobs' ? client.countWorkers?.(query.name, workersIn(query)) : undefined;
+    const changed = new Notifier();
+    let observer: Observer | null = client.observers.add(query, () => changed.notify());
     return {
-      current: () => client.peek(query),
-      changed(wake) {
-        const unfollows = observedKeys(query).map((key) => client.systemChanges.follow(key, wake));
-        return () => {
-          for (const unfollow of unfollows) unfollow();
-        };
+      current: () => observer?.placeholder ?? client.peek(query),
+      changed: changed.listen,
+      demand: (jobs) => observer?.demand?.(jobs),
+      close() {
+        if (observer === null) return;
+        observer.close();
+        observer = null;
+        uncount?.();
       },
-      close: () => uncount?.(),
     };
   }
 

@@ -16,7 +16,7 @@ export type Backend = KeyspaceClient | RemoteBackend;
  * copy.
  */
 export interface RemoteBackend
-  extends Omit<KeyspaceClient, 'changes' | 'systemChanges' | 'conditionOn' | 'holds' | 'peekPages'> {
+  extends Omit<KeyspaceClient, 'changes' | 'observers' | 'conditionOn' | 'holds' | 'peekPages'> {
   readonly view: StateView;
 }
 
@@ -73,7 +73,8 @@ export type ObservedQuery = Extract<
 
 /**
  * A subscription to a query's result. The result may be stale, so use it only to decide when to send a
- * command. The observation must be closed.
+ * command. While it is not the observer's turn, a lock appears full and a queue empty. The observation must
+ * be closed.
  */
 export interface Observation {
   /**
@@ -82,6 +83,12 @@ export interface Observation {
    */
   current(): KvResult | undefined;
   readonly changed: Listen;
+  /**
+   * States for how many jobs the observer of a queue waits. From the first call on, the observer sees ready
+   * jobs only in its turn. It must repeat its demand before each wait for {@link changed}, and state 0 once
+   * it has got jobs or stops waiting.
+   */
+  demand(jobs: number): void;
   close(): void;
 }
 

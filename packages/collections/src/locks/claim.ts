@@ -74,10 +74,8 @@ export class Claim {
       { op: 'lock', name, holder: this.holder, ttl, permits, note, ...rank },
       call,
     );
-    if (result.kind === 'expiry') {
-      const leaseLeftMs = result.at === null ? ttl : Number(result.at) - result.time;
-      return { retryMs: Math.min(leaseLeftMs, waiterRefreshMs(ttl)), time: result.time };
-    }
+    // The end of a holder's lease needs no request, because it wakes the first waiter as a release does.
+    if (result.kind === 'expiry') return { retryMs: waiterRefreshMs(ttl), time: result.time };
     if (result.kind !== 'integer') return ASK_AGAIN;
     const { clock } = this.client;
     // A request that had to wait, for a leader or behind a burst of writes, has used up much of its lease.

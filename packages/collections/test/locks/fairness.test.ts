@@ -24,6 +24,20 @@ describe('a contended lock', () => {
     },
   );
 
+  it('goes to the first waiter when its lease ends, without a request of the others', async () => {
+    const { harness, sim, a, b, c } = threeProcesses();
+    await sim.complete(a.collections.lock('x', { ttlMs: 1_000 }).acquire());
+    const first = lockOf(b).acquire();
+    await sim.runFor(50);
+    void markHandled(lockOf(c).acquire());
+    await sim.runFor(50);
+    a.node.kill();
+    harness.log.length = 0;
+    await sim.complete(first);
+    expect(sim.now).toBeLessThan(1_050);
+    expect(harness.log).toEqual(['lock']);
+  });
+
   it('keeps the rank of callers that arrive before their process knows group time', async () => {
     const { sim, a, b, c } = threeProcesses();
     const held = await sim.complete(lockOf(a).acquire());

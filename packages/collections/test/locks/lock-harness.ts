@@ -3,6 +3,7 @@ import { type ErrorCode, type LogFields, SmaltiError, silentLogger } from '@smal
 import { needsVersion, priorityOf } from '@smalti/keyspace/internal';
 import { type SimNode, SimRandom, Simulation } from '@smalti/simulator';
 import type { KeyspaceClient } from '../../src/backend/keyspace-client.ts';
+import { Observers } from '../../src/backend/observers.ts';
 import { type Collections, type KvCommand, KvMachine, type KvResult } from '../../src/index.ts';
 import { backend } from '../backend.ts';
 
@@ -180,7 +181,7 @@ export class LockHarness {
       conditionOn: (key, member) => machine.conditionOn(key, member),
       holds: (condition) => machine.holds(condition),
       changes: machine.changes,
-      systemChanges: machine.systemChanges,
+      observers: new Observers({ machine, clock: node.clock, random: node.random, time: () => this.time }),
       clock: node.clock,
       random: node.random,
       logger: { ...silentLogger, warn: (message, fields) => void process.warnings.push({ message, fields }) },

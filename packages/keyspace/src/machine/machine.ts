@@ -21,12 +21,14 @@ import type { ScanPage } from '../storage/scans/scan-order.ts';
 import type { KvState } from '../storage/state.ts';
 import { type UnneededResults, unneededResults } from '../types/batches/unneeded-results.ts';
 import { queueDeadline, tickQueues } from '../types/jobs/queue-ticks.ts';
+import { type ReadyJobs, readyJobs } from '../types/jobs/ready-jobs.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
 import { type KeyFilter, listKeys } from '../types/keys/list-keys.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
 import { lastMessageIndex } from '../types/keys/publish.ts';
 import { extendLeases, lastLeaseEnd } from '../types/locks/leases.ts';
+import { type FirstWaiter, firstWaiter } from '../types/locks/waiters.ts';
 import { type DueSchedules, dueSchedules } from '../types/schedules/due-index.ts';
 import { undeliveredCount } from '../types/streams/delivery.ts';
 import { type Agenda, collectAgenda } from './agenda.ts';
@@ -232,6 +234,19 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       if (queue.part('dead').text(id) === undefined && queue.notesOf(id).steps !== undefined) return true;
     }
     return false;
+  }
+
+  /** Returns the work that a queue has at a group time, by which a node decides how many workers to wake. */
+  readyJobs(name: string, time: number): ReadyJobs {
+    return readyJobs(this.#mainDatabase.system, name, time);
+  }
+
+  /**
+   * Returns the process to which a lock's free permit goes; null if no process waits, and `full` if no permit
+   * is free.
+   */
+  firstWaiter(name: string, permits: number): FirstWaiter | 'full' | null {
+    return firstWaiter(this.#mainDatabase.system, name, permits);
   }
 
   /** The bytes that commands have used of their memory allowances so far: see {@link KvLimits}. */

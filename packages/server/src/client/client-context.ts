@@ -1,4 +1,5 @@
 import type { OutgoingReply } from '@smalti/client/internal';
+import { Observers } from '@smalti/collections/internal/backend';
 import { type Clock, type Random, SmaltiError } from '@smalti/core';
 import { GuardedQuery, type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import { type Access, type NodeService, TypedCalls, usesKeyspace } from '@smalti/node/internal';
@@ -21,8 +22,8 @@ export interface ClientContext {
   readonly limitedRenewals: TypedCalls<unknown, unknown, unknown>;
   readonly access: Access;
   readonly clock: Pick<Clock, 'now' | 'wallNow' | 'setTimer'>;
-  /** The source of session secrets. */
-  readonly random: Pick<Random, 'bytes'>;
+  /** The source of session secrets and of jitter. */
+  readonly random: Random;
   readonly maxCommandBytes: number;
   readonly shares: Shares;
   /** Null for the keyspace, whose codecs check every call. */
@@ -31,6 +32,8 @@ export interface ClientContext {
   readonly serviceHooks: ServiceHooks | null;
   /** Null if queries have no time limit, and for a service, which limits them itself. */
   readonly queryLimiter: QueryLimiter | null;
+  /** Null unless the machine is the keyspace. */
+  readonly observers: Observers | null;
   /** The connections that have been welcomed, and have not ended. */
   readonly openConnections: Set<Outbox>;
 }
@@ -39,7 +42,13 @@ export interface ClientContext {
 export function createClientContext(
   deps: Omit<
     ClientContext,
-    'renewals' | 'limitedRenewals' | 'inputChecker' | 'serviceHooks' | 'queryLimiter' | 'openConnections'
+    | 'renewals'
+    | 'limitedRenewals'
+    | 'inputChecker'
+    | 'serviceHooks'
+    | 'queryLimiter'
+    | 'observers'
+    | 'openConnections'
   > &
     QueryLimiterDeps,
 ): ClientContext {
@@ -55,6 +64,14 @@ export function createClientContext(
     limitedRenewals: newQueue(),
     inputChecker: usesKeyspace(deps.service) ? null : new InputChecker(deps.service, deps.logger),
     serviceHooks,
+    observers: usesKeyspace(deps.service)
+      ? new Observers({
+          machine: deps.service.machine,
+          clock: deps.clock,
+          random: deps.random,
+          time: () => deps.group.time,
+        })
+      : null,
     queryLimiter: serviceHooks === null ? QueryLimiter.create(deps) : null,
   };
 }

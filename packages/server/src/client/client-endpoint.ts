@@ -70,7 +70,7 @@ export class ClientEndpoint {
     maxCommandBytes: number,
     logger: Logger,
   ) {
-    const random = { bytes: randomBytes };
+    const random = { bytes: randomBytes, next: Math.random };
     this.#context = createClientContext({
       service,
       group,

@@ -57,6 +57,8 @@ interface Subscription {
   /** Sends the pending replies. Returns true for a change feed that has sent all its changes. */
   readonly poll?: () => boolean;
   grant?(credit: number): void;
+  /** Takes the place of `grant` for an observation, whose credit is a number of jobs. */
+  demand?(jobs: number): void;
   readonly pages?: PagedResult;
   close(): void;
   /** Returns the subscription to the ticket holder's share. */
@@ -224,33 +226,36 @@ export class ClientViews {
         this.#addSubscription(id, bytes.length, { reads: [call], ...server.open(id, call) });
         return;
       }
-      const machine = this.#machine;
-      const query = decodeObservedQuery(this.#context.service, bytes);
-      const keys = observedKeys(query);
-      if (keys.length === 0) throw new SmaltiError('BAD_OPTION', `the query ${query.op} cannot be observed`);
+      const { observers, service } = this.#context;
+      if (observers === null) throw keyspaceNeededError();
+      const query = decodeObservedQuery(service, bytes);
+      if (observedKeys(query).length === 0)
+        throw new SmaltiError('BAD_OPTION', `the query ${query.op} cannot be observed`);
       let isDue = /* mark: first-state-is-due */ true;
-      const wake = (): void => {
+      const observer = observers.add(query, () => {
         isDue = true;
         this.#outbox.wake();
-      };
-      const unfollows = keys.map((key) => machine.systemChanges.follow(key, wake));
-      if (query.op === 'jobs') {
-        // A ticket that only allows putting jobs may observe the queue too, but cannot run a worker.
-        const mayWork = this.#rights.allows({ ...query, dead: 1 });
-        unfollows.push(this.#context.service.workerCounts.add(query.name, mayWork ? workersIn(query) : 0));
-      }
+      });
+      // A ticket that only allows putting jobs may observe the queue too, but cannot run a worker.
+      const mayWork = query.op === 'jobs' && this.#rights.allows({ ...query, dead: 1 });
+      const uncount =
+        query.op === 'jobs' ? service.workerCounts.add(query.name, mayWork ? workersIn(query) : 0) : null;
       this.#addSubscription(id, bytes.length, {
         reads: [query],
         poll: () => {
           if (!isDue || this.#outbox.isCongested) return false;
           isDue = false;
           this.checkWork(query);
-          const result = encodeKvResult(this.#query(query));
+          const result = encodeKvResult(observer.placeholder ?? this.#query(query));
           this.#outbox.send({ id, answer: { results: [result] } }, result.length);
           return false;
         },
+        demand(jobs) {
+          if (mayWork) observer.demand?.(jobs);
+        },
         close() {
-          for (const unfollow of unfollows) unfollow();
+          observer.close();
+          uncount?.();
         },
       });
     });
@@ -269,8 +274,10 @@ export class ClientViews {
   }
 
   grant(id: number, credit: number): void {
-    this.#subscriptions.get(id)?.grant?.(credit);
-    this.#outbox.wake();
+    const subscription = this.#subscriptions.get(id);
+    subscription?.grant?.(credit);
+    if (subscription?.demand === undefined) this.#outbox.wake();
+    else subscription.demand(credit);
   }
 
   cancel(id: number): void {
@@ -337,10 +344,7 @@ export class ClientViews {
   get #machine(): KvMachine {
     const { service } = this.#context;
     if (usesKeyspace(service)) return service.machine;
-    throw new SmaltiError(
-      'BAD_OPTION',
-      'this request needs the built-in keyspace, but this node runs a custom machine',
-    );
+    throw keyspaceNeededError();
   }
 
   #query(query: KvQuery): KvResult {
@@ -486,6 +490,13 @@ export class ClientViews {
       else this.#outbox.fail(id, error);
     }
   }
+}
+
+function keyspaceNeededError(): SmaltiError {
+  return new SmaltiError(
+    'BAD_OPTION',
+    'this request needs the built-in keyspace, but this node runs a custom machine',
+  );
 }
 
 function tooOldError(): SmaltiError {

@@ -6,6 +6,7 @@ import {
   PROTOCOL_VERSION,
   type Reply,
 } from '@smalti/client/internal';
+import { Observers } from '@smalti/collections/internal/backend';
 import { SmaltiError, silentLogger, type TicketClaims, type TicketGrants } from '@smalti/core';
 import { Access, openMember } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
@@ -61,6 +62,12 @@ export function testEndpoint(): ClientContext & { wallMs: number } {
     shares: new Shares(nodeClock),
     inputChecker: null,
     serviceHooks: null,
+    observers: new Observers({
+      machine: member.machine,
+      clock: nodeClock,
+      random: nodeRandom,
+      time: () => member.group.time,
+    }),
     queryLimiter: null,
     openConnections: new Set(),
   } as unknown as ClientContext & { wallMs: number };

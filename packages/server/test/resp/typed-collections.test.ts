@@ -1,5 +1,6 @@
 import { Collections } from '@smalti/collections';
 import type { KeyspaceClient } from '@smalti/collections/internal';
+import { Observers } from '@smalti/collections/internal/backend';
 import { silentLogger } from '@smalti/core';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -23,7 +24,12 @@ const client: KeyspaceClient = {
   conditionOn: (key, member) => group.machine.conditionOn(key, member),
   holds: (condition) => group.machine.holds(condition),
   changes: group.machine.changes,
-  systemChanges: group.machine.systemChanges,
+  observers: new Observers({
+    machine: group.machine,
+    clock: nodeClock,
+    random: nodeRandom,
+    time: () => group.time,
+  }),
   clock: nodeClock,
   random: nodeRandom,
   logger: silentLogger,

@@ -78,6 +78,7 @@ export function connectClient(member: HarnessMember): RemoteBackend {
     maxCommandBytes: MAX_COMMAND_BYTES,
     inputChecker: null,
     serviceHooks: null,
+    observers: client.observers,
     queryLimiter: null,
     openConnections: new Set(),
     shares: new Shares(nodeClock),

@@ -1,5 +1,5 @@
 import type { Clock } from '@smalti/core';
-import { continuous, Notifier } from '../../waiting/deadline.ts';
+import { continuous, type Listen, Notifier } from '../../waiting/deadline.ts';
 
 /**
  * A worker suspends no further job once it has this many, or once their values and results have this size.
@@ -54,6 +54,12 @@ export class Slots {
   get isCongested(): boolean {
     return !this.#canSuspend || this.#clock.now() < this.#congestedUntil;
   }
+
+  /** Fires when all slots have become free. */
+  readonly allFree: Listen = (wake) =>
+    this.changed.listen(() => {
+      if (this.free === this.#concurrency) wake();
+    });
 
   isHeldBy(lease: Lease): boolean {
     return this.#holders.has(lease);

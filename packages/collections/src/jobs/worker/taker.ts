@@ -11,6 +11,7 @@ import {
 } from '@smalti/keyspace/internal/wire';
 import { queueObservation, viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
+import { MAX_SLEEP_MS } from '../../backend/worker-line.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
 import { integerOf, isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
@@ -29,21 +30,20 @@ import { JobLease, type LeaseContext } from './job-lease.ts';
  * of the real group time.
  */
 const MIN_POLL_MS = 10;
-/** The longest sleep before a job is due, because group time can jump. */
-const MAX_SLEEP_MS = 5_000;
 
 /** A condition that interrupts a worker's wait for ordinary jobs. */
 export interface Interrupt {
   holds(): boolean;
   /**
-   * An event after which `holds` must be checked again. `holds` is also checked after each change of the
-   * queue.
+   * The events after which `holds` and the number of wanted jobs must be checked again. They are also checked
+   * whenever the observation changes.
    */
-  readonly changed: Listen;
+  readonly events: readonly Listen[];
 }
 
 /**
  * Takes jobs for this process. Waiting is local, so the group never hands a job to a process that is gone.
+ * The node shows a waiting process the queue's state only when it is that process's turn.
  */
 export class Taker {
   readonly at: StoredKey;
@@ -95,8 +95,10 @@ export class Taker {
       this.#observation?.close();
       this.#observation = null;
     }
-    if (this.#observerCount > 0)
-      this.#observation ??= viewOf(this.at.client).observe(queueObservation(this.at.key, this.#workerCount));
+    if (this.#observerCount > 0 && this.#observation === null) {
+      this.#observation = viewOf(this.at.client).observe(queueObservation(this.at.key, this.#workerCount));
+      this.#observation.demand(0);
+    }
     if (isWorker) this.#wakeUp.notify();
   }
 
@@ -153,11 +155,15 @@ export class Taker {
       await place.untilFirst(deadline);
       checkSubject();
       return await this.whileObserving(async () => {
-        for (let minMs = 0; await this.#untilDue(deadline, minMs, interrupt); minMs = MIN_POLL_MS) {
-          const leases = await request();
-          if (leases.length > 0) return leases;
+        try {
+          for (let minMs = 0; await this.#untilDue(count, deadline, minMs, interrupt); minMs = MIN_POLL_MS) {
+            const leases = await request();
+            if (leases.length > 0) return leases;
+          }
+          return [];
+        } finally {
+          this.#observation?.demand(0);
         }
-        return [];
       });
     } catch (error) {
       if (error instanceof SmaltiError && error.code === 'TIMEOUT') return [];
@@ -180,7 +186,12 @@ export class Taker {
   }
 
   /** Waits until the queue has a due job. Returns false if the wait was interrupted. */
-  async #untilDue(deadline: Deadline, minWaitMs: number, interrupt: Interrupt | null): Promise<boolean> {
+  async #untilDue(
+    count: () => number,
+    deadline: Deadline,
+    minWaitMs: number,
+    interrupt: Interrupt | null,
+  ): Promise<boolean> {
     const { client } = this.at;
     const checkSubject = subjectGuard(client);
     // Once this process has left the group, stop waiting. The request that follows then fails with the
@@ -194,18 +205,19 @@ export class Taker {
       if (this.#isJobExpected && suspectDue === null) break;
       const now = client.time() ?? time;
       // If the worker is not allowed to take a suspect (a job to be run in isolation) right now, it needs no
-      // timer for a suspect that is already due. `interrupt.changed` wakes the worker instead.
+      // timer for a suspect that is already due. `interrupt.events` wake the worker instead.
       const next = interrupt !== null && (suspectDue ?? 0) <= now ? null : suspectDue;
       const waitMs = Math.max(
         min,
         Math.min(due ?? Number.POSITIVE_INFINITY, next ?? Number.POSITIVE_INFINITY) - now,
       );
       if (waitMs <= 0) break;
+      this.#observation?.demand(count());
       await deadline.wait(
         Number.isFinite(waitMs) ? Math.min(waitMs, MAX_SLEEP_MS) : waitMs,
         ...this.changes,
         this.#wakeUp.listen,
-        ...(interrupt === null ? [] : [interrupt.changed]),
+        ...(interrupt?.events ?? []),
       );
     }
     this.#isJobExpected = false;

@@ -165,7 +165,7 @@ export class Worker<V> {
     const interrupt = {
       // A suspended job may resume in the last free slot while the worker waits for jobs.
       holds: () => slots.free <= 0 || (!this.#process.isIsolating && this.#taker.hasSuspects),
-      changed: this.#process.isolationEnded.listen,
+      events: [this.#process.isolationEnded.listen, slots.allFree],
     };
     const count = (): number => Math.min(Math.max(1, slots.free), MAX_COUNT);
     try {

@@ -50,7 +50,7 @@ const lock = defineCommand({
     const { system, time } = database;
     const holders = contentAt(system, leaseKey(name), 'hash');
     const isFree = (holders?.size ?? 0) < permits;
-    const ahead = firstAhead(system, name, process, since ?? time);
+    const ahead = isFree ? firstAhead(system, name, process, since ?? time) : null;
     if (holders?.get(holder) !== undefined || (isFree && /* mark: waiter-ahead */ ahead === null)) {
       const result = acquire.run(database, { name, holder, ttl, permits, note, when: 'always' });
       if (result.kind === 'integer') register(system, name, process, next, ttl);
@@ -96,14 +96,33 @@ const lockturn = defineQuery({
   allowedInTransaction: false,
   fields: { name: text, permits: natural, process: optional(text), since: optional(position) },
   run({ system, time }, { name, permits, process, since }) {
-    if ((contentAt(system, leaseKey(name), 'hash')?.size ?? 0) >= permits)
-      return { kind: 'value', value: 'full' };
+    if (isFull(system, name, permits)) return { kind: 'value', value: 'full' };
     return {
       kind: 'value',
       value: firstAhead(system, name, process, since ?? time) === null ? 'mine' : 'other',
     };
   },
 });
+
+/** The registered process that has waited longest for a lock. */
+export interface FirstWaiter {
+  readonly process: string;
+  /** The group time of its arrival. */
+  readonly since: number;
+}
+
+/** Returns `full` if no permit is free, and otherwise the first waiter, or null if none is registered. */
+export function firstWaiter(system: Database, name: string, permits: number): FirstWaiter | 'full' | null {
+  if (isFull(system, name, permits)) return 'full';
+  const process = firstAhead(system, name, null, 0);
+  if (process === null) return null;
+  const rank = contentAt(system, waitersKey(name), 'hash')?.get(process) ?? '';
+  return { process, since: Number(decodeExpiry(textOf(rank), 0)) };
+}
+
+function isFull(system: Database, name: string, permits: number): boolean {
+  return (contentAt(system, leaseKey(name), 'hash')?.size ?? 0) >= permits;
+}
 
 /**
  * Returns the process that has waited longest, unless that is the caller. A caller that does not wait ranks

@@ -1,0 +1,24 @@
+import type { Clock, Random } from '@smalti/core';
+import type { KvMachine } from '@smalti/keyspace';
+import type { KvResult } from '@smalti/keyspace/internal/wire';
+
+/** The parts of a node that its observers depend on. */
+export interface ObserverDeps {
+  readonly machine: Pick<KvMachine, 'systemChanges' | 'time' | 'firstWaiter' | 'readyJobs'>;
+  readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly random: Pick<Random, 'next'>;
+  /** Returns the current group time; null while the node does not know it. */
+  time(): number | null;
+}
+
+/** The node's side of an `Observation`. It must be closed. */
+export interface Observer {
+  /**
+   * While it is not the observer's turn, this result replaces that of its query, and means that there is
+   * nothing to get. Otherwise it is null.
+   */
+  readonly placeholder: KvResult | null;
+  /** Only the observer of a queue has this method: see `Observation.demand`. */
+  demand?(jobs: number): void;
+  close(): void;
+}

@@ -1,0 +1,134 @@
+import {
+  CALENDAR_KEY,
+  type KvQuery,
+  leaseKey,
+  type QueuePart,
+  queueKey,
+  waitersKey,
+} from '@smalti/keyspace/internal/wire';
+import { LockLine } from './lock-line.ts';
+import type { Observer, ObserverDeps } from './observer.ts';
+import type { ObservedQuery } from './state-view.ts';
+import { WorkerLine } from './worker-line.ts';
+
+/**
+ * For each query, the parts of a queue's state whose changes can affect the result, and must therefore wake
+ * the query's observers.
+ */
+const QUEUE_PARTS_BY_QUERY: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
+  // The queue's indexes and rate limit log are not listed, because they change only together with the jobs or
+  // the settings.
+  jobs: ['jobs', 'suspects', /* mark: wakes-workers */ 'settings'],
+  getjobs: [/* mark: wakes-producers */ 'outcomes', 'progress', 'dead'],
+  jobevents: ['events'],
+  cancelledjobs: [/* mark: wakes-handlers */ 'cancelling'],
+} satisfies Record<Exclude<ObservedQuery['op'], 'lockturn' | 'schedule'>, readonly QueuePart[]>;
+
+/**
+ * Returns the keys of the system database on which the result of a query depends; none if the query cannot be
+ * observed.
+ */
+export function observedKeys(query: KvQuery): readonly string[] {
+  if (query.op === 'lockturn') return [leaseKey(query.name), waitersKey(query.name)];
+  if (query.op === 'schedule') return [queueKey('schedule', query.name), CALENDAR_KEY];
+  if (!('name' in query)) return [];
+  const keys = (QUEUE_PARTS_BY_QUERY[query.op] ?? []).map((part) => queueKey(part, query.name));
+  // A job that was put for a date is due earlier when the calendar offset shrinks.
+  return query.op === 'jobs' ? [...keys, CALENDAR_KEY] : keys;
+}
+
+interface Line {
+  changed(): void;
+  close(): void;
+}
+
+/** The lines that have observers, by name. */
+type Lines<Kind extends Line> = Map<
+  string,
+  { readonly line: Kind; readonly unfollow: () => void; size: number }
+>;
+
+/**
+ * The observers of one node's state. Those that compete for a lock or for jobs stand in a line, which wakes
+ * only the ones that can win. Any other observer is woken by each change that can affect its query.
+ */
+export class Observers {
+  readonly #deps: ObserverDeps;
+  readonly #lockLines: Lines<LockLine> = new Map();
+  readonly #workerLines: Lines<WorkerLine> = new Map();
+
+  constructor(deps: ObserverDeps) {
+    this.#deps = deps;
+  }
+
+  /** @param wake is called when the result for the observer may have changed. */
+  add(query: KvQuery, wake: () => void): Observer {
+    if (query.op === 'jobs') return this.#addQueueObserver(query, wake);
+    if (query.op !== 'lockturn') return { placeholder: null, close: this.#follow(query, wake) };
+    const create = () => new LockLine(this.#deps, query.name);
+    const { line, leave } = this.#useLine(this.#lockLines, query, create);
+    const waiter = line.join(query, wake);
+    return {
+      get placeholder() {
+        return waiter.placeholder;
+      },
+      close: () => leave(waiter),
+    };
+  }
+
+  /** The observer joins the queue's line with its first demand, which clients of release 0.8.0 never send. */
+  #addQueueObserver(query: Extract<KvQuery, { readonly op: 'jobs' }>, wake: () => void): Observer {
+    let worker: Required<Observer> | null = null;
+    let close = this.#follow(query, wake);
+    const join = (): Required<Observer> => {
+      const create = () => new WorkerLine(this.#deps, query.name);
+      const { line, leave } = this.#useLine(this.#workerLines, query, create);
+      const joined = line.join(wake);
+      close();
+      close = () => leave(joined);
+      wake();
+      return joined;
+    };
+    return {
+      get placeholder() {
+        return worker?.placeholder ?? null;
+      },
+      demand(jobs) {
+        worker ??= join();
+        worker.demand(jobs);
+      },
+      close: () => close(),
+    };
+  }
+
+  /**
+   * Returns the line of the query's lock or queue, which lasts until all its observers have called `leave`.
+   */
+  #useLine<Kind extends Line>(
+    lines: Lines<Kind>,
+    query: Extract<KvQuery, { readonly op: 'jobs' | 'lockturn' }>,
+    create: () => Kind,
+  ): { readonly line: Kind; readonly leave: (observer: Observer) => void } {
+    const { name } = query;
+    const line = lines.get(name)?.line ?? create();
+    const entry = lines.get(name) ?? { line, unfollow: this.#follow(query, () => line.changed()), size: 0 };
+    lines.set(name, entry);
+    entry.size++;
+    const leave = (observer: Observer): void => {
+      observer.close();
+      if (--entry.size > 0) return;
+      lines.delete(name);
+      entry.unfollow();
+      line.close();
+    };
+    return { line, leave };
+  }
+
+  #follow(query: KvQuery, wake: () => void): () => void {
+    const { systemChanges } = this.#deps.machine;
+    const unfollows = observedKeys(query).map((key) => systemChanges.follow(key, wake));
+    return () => {
+      for (const unfollow of unfollows) unfollow();
+    };
+  }
+}

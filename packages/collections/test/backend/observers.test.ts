@@ -1,0 +1,169 @@
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
+import { NO_TERMS, OK } from '@smalti/keyspace/internal/wire';
+import { Simulation } from '@smalti/simulator';
+import { describe, expect, it } from 'vitest';
+import { queueObservation } from '../../src/backend/local-view.ts';
+import type { Observer } from '../../src/backend/observer.ts';
+import { Observers } from '../../src/backend/observers.ts';
+
+/** Returns a node whose observers do nothing by themselves, like processes that are paused. */
+function setUp() {
+  const [sim, machine] = [new Simulation(), new KvMachine()];
+  const { clock, random } = sim.node('n1');
+  const time = (): number => 1_000 + Math.floor(sim.now);
+  const observers = new Observers({ machine, clock, random, time });
+  const woken = new Set<number>();
+  const all: Observer[] = [];
+  return {
+    sim,
+    all,
+    /** The numbers of the observers that were woken by the last command, or since. */
+    woken,
+    add(query: Parameters<Observers['add']>[0]): Observer {
+      const number = all.length;
+      const observer = observers.add(query, () => woken.add(number));
+      all.push(observer);
+      return observer;
+    },
+    /** Returns the numbers of the observers that see the state. */
+    called: () => all.flatMap(({ placeholder }, number) => (placeholder === null ? [number] : [])),
+    async apply(...commands: KvCommand[]): Promise<void> {
+      await sim.runFor(1);
+      woken.clear();
+      for (const command of commands) machine.apply(command, { time: time() });
+      await sim.runFor(1);
+    },
+  };
+}
+
+const range = (length: number): number[] => Array.from({ length }, (_, i) => i);
+
+describe('the workers of a queue', () => {
+  const put = (count: number): KvCommand => ({
+    op: 'put',
+    name: 'q',
+    payloads: range(count).map(String),
+    delay: 0,
+  });
+  const take = (count: number): KvCommand => ({
+    op: 'takejobs',
+    name: 'q',
+    terms: NO_TERMS,
+    count,
+    suspect: false,
+  });
+  function withWorkers(count: number, demand = 1) {
+    const node = setUp();
+    for (const _ of range(count)) node.add(queueObservation('q', 1)).demand?.(demand);
+    return node;
+  }
+
+  it.each([
+    [1, 1, [199]],
+    [3, 1, [197, 198, 199]],
+    [11, 10, [198, 199]],
+  ])('are woken only as far as %i jobs need, if each waits for %i', async (jobs, demand, expected) => {
+    const { apply, called, woken } = withWorkers(200, demand);
+    await apply(put(jobs));
+    expect([called(), woken]).toEqual([expected, new Set(expected)]);
+    await apply(take(jobs));
+    expect([called(), woken]).toEqual([[], new Set(expected)]);
+  });
+
+  it('are passed over in growing numbers, and not called again before their next demand', async () => {
+    const { sim, apply, called, all } = withWorkers(30, 100);
+    await apply(put(1));
+    const counts: number[] = [];
+    for (; counts.length < 5; await sim.runFor(200)) counts.push(called().length);
+    expect(counts).toEqual([1, 2, 6, 22, 30]);
+    await apply(take(1));
+    all[7]?.demand?.(1);
+    await apply(put(1));
+    await sim.runFor(1_000);
+    expect(called()).toEqual([7]);
+  });
+
+  it('are replaced at once when they leave', async () => {
+    const { sim, apply, all } = withWorkers(3);
+    await apply(put(1));
+    all[2]?.close();
+    await sim.runFor(1);
+    expect([all[0]?.placeholder, all[1]?.placeholder]).toEqual([OK, null]);
+  });
+
+  it('are called last while they run a job, and first once it has ended', async () => {
+    const { apply, called, all } = withWorkers(3, 10);
+    all[2]?.demand?.(9);
+    all[0]?.demand?.(9);
+    all[0]?.demand?.(10);
+    await apply(put(11));
+    expect(called()).toEqual([0, 1]);
+  });
+
+  it('see a backlog while they are busy, but not the jobs that idle workers can take', async () => {
+    const { apply, called, all } = withWorkers(2);
+    all[0]?.demand?.(0);
+    await apply(put(1));
+    expect(called()).toEqual([1]);
+    await apply(put(1));
+    expect(called()).toEqual([0, 1]);
+  });
+
+  it('see every state if they state no demand, like those of release 0.8.0', async () => {
+    const { apply, add, called, woken } = withWorkers(3);
+    add(queueObservation('q', 1));
+    await apply(put(1));
+    expect([called(), woken]).toEqual([[2, 3], new Set([2, 3])]);
+  });
+});
+
+describe('the waiters of a lock', () => {
+  const ask = (process: string, since: number): KvCommand => ({
+    op: 'lock',
+    name: 'x',
+    holder: process,
+    ttl: 60_000,
+    permits: 1,
+    note: '',
+    process,
+    since,
+    next: null,
+  });
+  const release: KvCommand = { op: 'release', name: 'x', holder: 'holder' };
+  /** The waiters register in the order of their numbers, and observe in the opposite order. */
+  async function withWaiters(count: number, sinceOf = (number: number) => number) {
+    const node = setUp();
+    await node.apply(ask('holder', 0), ...range(count).map((i) => ask(`p${i}`, sinceOf(i))));
+    for (const i of range(count).reverse())
+      node.add({ op: 'lockturn', name: 'x', permits: 1, process: `p${i}`, since: sinceOf(i) });
+    return node;
+  }
+
+  it.each([
+    ['one after another', (number: number) => number],
+    ['in one millisecond', () => 5],
+  ])('that have arrived %s are woken one at a time', async (_, sinceOf) => {
+    const { apply, called, woken } = await withWaiters(100, sinceOf);
+    await apply(ask('late', 900));
+    expect(woken.size).toBe(0);
+    await apply(release);
+    expect([called(), woken]).toEqual([[99], new Set([99])]);
+  });
+
+  it('are woken in growing numbers while the first one does not claim its permit', async () => {
+    const { sim, apply, called } = await withWaiters(100);
+    await apply(release);
+    await sim.runFor(50);
+    expect(called()).toEqual([97, 98, 99]);
+    await sim.runFor(400);
+    expect(called()).toHaveLength(9);
+    await apply(ask('p0', 0));
+    expect(called()).toEqual([]);
+  });
+
+  it('are woken if they are first, but have lost their registration', async () => {
+    const { apply, called } = await withWaiters(3);
+    await apply({ op: 'abandon', name: 'x', holder: '', process: 'p0' }, release);
+    expect(called()).toEqual([1, 2]);
+  });
+});
