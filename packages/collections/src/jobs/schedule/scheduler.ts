@@ -7,6 +7,7 @@ import {
   type ScheduleView,
 } from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../../backend/local-view.ts';
+import { MAX_SLEEP_MS } from '../../backend/worker-line.ts';
 import { parseJson, throwIfFailed } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { abortEvent, waitForAny } from '../../waiting/deadline.ts';
@@ -19,14 +20,18 @@ import type { Timing } from './timing.ts';
  * The pause after a command, because the local estimate of group time may be ahead of the real group time.
  */
 const MIN_PAUSE_MS = 20;
-/** The longest sleep, because group time can jump. */
-const MAX_SLEEP_MS = 5_000;
+/**
+ * A process that has lost the race for an occurrence proposes later ones only after a random time in this
+ * range, which is well within the shortest grace period.
+ */
+const MIN_YIELD_MS = 100;
+const MAX_YIELD_MS = 400;
 /** The pause while this process does not know group time. */
 const UNKNOWN_TIME_PAUSE_MS = 200;
 
 /**
  * Keeps one process's declaration of a schedule alive, and proposes its occurrences. The group accepts each
- * occurrence from only one process.
+ * occurrence from only one process, so the others leave the next occurrences to that process while it runs.
  */
 export class Scheduler {
   readonly #storedKey: StoredKey;
@@ -44,6 +49,8 @@ export class Scheduler {
   #lookaheadMs = 0;
   /** The token of the declaration, with which it keeps its age if it lapses. */
   #declarationToken: number | null = null;
+  /** How long this process lets an occurrence wait for another process. */
+  #yieldMs = 0;
 
   constructor(at: StoredKey, timing: Timing) {
     this.#storedKey = at;
@@ -89,9 +96,13 @@ export class Scheduler {
   }
 
   async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {
+    let sent: KvPlainCommand | undefined;
     const view = parseJson<ScheduleView>(
-      await sendUntilApplied(this.#storedKey, build, 'store the schedule', signal),
+      await sendUntilApplied(this.#storedKey, () => (sent = build()), 'store the schedule', signal),
     );
+    if (view.fired !== undefined) this.#yieldMs = 0;
+    else if (sent?.op === 'calendarfire' && view.record?.next?.[0] !== sent.at)
+      this.#yieldMs = MIN_YIELD_MS + (MAX_YIELD_MS - MIN_YIELD_MS) * this.#storedKey.client.random.next();
     this.#warnings.answered(view);
     return view;
   }
@@ -151,7 +162,7 @@ export class Scheduler {
     }
     if (record?.spec !== text || record.next === null) return refreshInMs;
     const pending = record.next;
-    const dueInMs = pending[0] + leadMs - now;
+    const dueInMs = pending[0] + leadMs + this.#yieldMs - now;
     if (dueInMs > 0) return Math.min(dueInMs, refreshInMs);
     return () => {
       const plan = planFiring(this.#timing, record, pending, date());
