@@ -152,6 +152,12 @@ export const PROMISES = {
     conditions:
       'A job can run more than once. It is dead once it has used up `attempts` or `maxLostLeases`, or after an `UnrecoverableError`. `cancel`, `drain` and `destroy` also end a job.',
   },
+  'turns-pass-on': {
+    subject: 'Jobs',
+    text: 'If the process that is woken for a job or a lock is paused or dead, another one takes its turn.',
+    conditions:
+      'One such worker delays a job by up to 0.3 s, and each such waiter delays a lock by about 1.3 s.',
+  },
   'one-job-holder': {
     subject: 'Jobs',
     text: 'A job has one lease at a time.',

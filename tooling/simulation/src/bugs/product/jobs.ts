@@ -1,5 +1,5 @@
 import { type Bug, bugsFor } from '../bug.ts';
-import { forced } from './forced-plan.ts';
+import { CLIENTS, forced } from './forced-plan.ts';
 
 /** Bugs in queues and schedules. */
 export const JOB_BUGS: readonly Bug[] = [
@@ -43,6 +43,16 @@ export const JOB_BUGS: readonly Bug[] = [
       replace: 'Math.ceil(rules.leaseMs(job) / 10))',
     },
   }),
+  ...bugsFor(
+    forced(['job-limits'], ['woken-worker', 'woken-worker', 'woken-worker'], { ...CLIENTS, durable: 1 }),
+    /^turns-pass-on:/,
+    {
+      'paused-worker-keeps-turn': {
+        what: 'A worker that was woken and does not act is never passed over',
+        marks: { 'pass-over-time': '60_000' },
+      },
+    },
+  ),
   ...bugsFor(forced(['job-limits'], ['queue-pause', 'queue-pause']), /after the queue was resumed/, {
     'resume-wakes-nobody': {
       what: 'Workers do not observe the settings of their queue',

@@ -104,6 +104,12 @@ export const LOCK_BUGS: readonly Bug[] = [
       },
     },
   ),
+  ...bugsFor(forced(['locks'], ['woken-waiter', 'woken-waiter'], CLIENTS), /^turns-pass-on:/, {
+    'woken-waiter-keeps-turn': {
+      what: 'A node wakes only the first waiter of a lock, even if that waiter does not act',
+      marks: { 'lock-backups': '0' },
+    },
+  }),
   ...bugsFor(
     forced(['locks'], ['pause'], { maxDelayMs: 40 }, { lanes: 3 }),
     /at once|token that is not valid/,

@@ -6,6 +6,7 @@ import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
+import { canStopWokenProcess, WokenProcessFaults } from '../woken-process.ts';
 
 const KEYS = ['big', 'big', 'big', 'a', 'b'];
 const RATE = { limit: 4, windowMs: 1_000 };
@@ -26,15 +27,21 @@ export const workload: Workload = {
     'start at the rate limit',
     'key that waits for its turn',
     'denied request',
+    'woken worker that is paused',
+    'woken worker that is killed',
   ],
   // Full memory drops results.
   excludes: ['full-memory', 'full-node'],
-  faults: { 'queue-pause': { suits: canBeCalm } },
+  faults: { 'queue-pause': { suits: canBeCalm }, 'woken-worker': { suits: canStopWokenProcess } },
   create: (cluster) => new JobLimits(cluster),
 };
 
 class JobLimits implements RunningWorkload {
-  readonly faults = { 'queue-pause': () => this.#pauseAndResume() };
+  readonly faults = {
+    'queue-pause': () => this.#pauseAndResume(),
+    'woken-worker': () => this.#woken.stopWorker(),
+  };
+  readonly #woken: WokenProcessFaults;
   readonly #cluster: Cluster;
   readonly #name: string;
   /** The ids of the unfinished jobs of each key, in log order. */
@@ -56,6 +63,7 @@ class JobLimits implements RunningWorkload {
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+    this.#woken = new WokenProcessFaults(cluster);
     this.#name = `${cluster.prefix}tenants`;
   }
 
@@ -77,7 +85,9 @@ class JobLimits implements RunningWorkload {
     ]);
   }
 
-  observe({ command, result, time }: Entry): void {
+  observe(entry: Entry): void {
+    const { command, result, time } = entry;
+    this.#woken.observe(entry);
     if (command !== undefined && command.op !== 'transaction' && result !== undefined)
       this.#observe(command, result, time);
   }

@@ -6,6 +6,7 @@ import { type Grant, LockLedger } from '../locks/ledger.ts';
 import { LockOrderChecker } from '../locks/order.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
+import { canStopWokenProcess, WokenProcessFaults } from '../woken-process.ts';
 import { FOREVER_MS, MAX_RECOVERY_MS } from '../world.ts';
 
 interface LockSpec {
@@ -58,13 +59,22 @@ export const workload: Workload = {
     'lock taken by draining work',
     'holder with unawaited writes',
     'write that only the token stops',
+    'woken waiter that is paused',
+    'woken waiter that is killed',
   ],
-  faults: { 'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0 } },
+  faults: {
+    'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0 },
+    'woken-waiter': { suits: canStopWokenProcess },
+  },
   create: (cluster) => new LockWorkload(cluster),
 };
 
 class LockWorkload implements RunningWorkload {
-  readonly faults = { 'dead-waiter': () => this.#killWaiter() };
+  readonly faults = {
+    'dead-waiter': () => this.#killWaiter(),
+    'woken-waiter': () => this.#woken.stopWaiter(),
+  };
+  readonly #woken: WokenProcessFaults;
   readonly #cluster: Cluster;
   readonly #locks: readonly LockState[];
   readonly #ledger: LockLedger;
@@ -79,6 +89,7 @@ class LockWorkload implements RunningWorkload {
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+    this.#woken = new WokenProcessFaults(cluster);
     this.#unawaitedMapName = `${cluster.prefix}unawaited`;
     this.#locks = LOCKS.map((spec) => {
       const name = cluster.prefix + spec.kind;
@@ -123,6 +134,7 @@ class LockWorkload implements RunningWorkload {
     for (const { name, permits, order, changedAt } of command?.op === 'hset' ? [] : this.#locks)
       if (this.#ledger.holdersOf(name) < permits) order.checkIdle(changedAt);
     this.#ledger.observe(entry);
+    this.#woken.observe(entry);
     // A write can also be applied after its lease has expired, but `#onGrantEnded` reports that case unless a
     // fault explains it.
     if (
