@@ -68,7 +68,13 @@ export {
   RANDOM_ID_BYTES,
   type TakenJob,
 } from './types/jobs/job-record.ts';
-export { jobsKey, type QueuePart, queueKey, SCHEDULE_QUEUE_PREFIX } from './types/jobs/queue-keys.ts';
+export {
+  jobsKey,
+  type QueuePart,
+  queueKey,
+  RESULT_PARTS,
+  SCHEDULE_QUEUE_PREFIX,
+} from './types/jobs/queue-keys.ts';
 export {
   DEFAULT_QUEUE_LIMITS,
   type QueueLimitsView,

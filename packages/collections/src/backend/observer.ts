@@ -18,7 +18,7 @@ export interface Observer {
    * nothing to get. Otherwise it is null.
    */
   readonly placeholder: KvResult | null;
-  /** Only the observer of a queue has this method: see `Observation.demand`. */
+  /** This has an effect only for the observer of a queue: see `Observation.demand`. */
   demand?(jobs: number): void;
   close(): void;
 }

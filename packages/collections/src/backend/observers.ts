@@ -4,10 +4,12 @@ import {
   leaseKey,
   type QueuePart,
   queueKey,
+  RESULT_PARTS,
   waitersKey,
 } from '@smalti/keyspace/internal/wire';
 import { LockLine } from './lock-line.ts';
 import type { Observer, ObserverDeps } from './observer.ts';
+import { ResultLine } from './result-line.ts';
 import type { ObservedQuery } from './state-view.ts';
 import { WorkerLine } from './worker-line.ts';
 
@@ -19,7 +21,7 @@ const QUEUE_PARTS_BY_QUERY: Partial<Record<KvQuery['op'], readonly QueuePart[]>>
   // The queue's indexes and rate limit log are not listed, because they change only together with the jobs or
   // the settings.
   jobs: ['jobs', 'suspects', /* mark: wakes-workers */ 'settings'],
-  getjobs: [/* mark: wakes-producers */ 'outcomes', 'progress', 'dead'],
+  getjobs: RESULT_PARTS,
   jobevents: ['events'],
   cancelledjobs: [/* mark: wakes-handlers */ 'cancelling'],
 } satisfies Record<Exclude<ObservedQuery['op'], 'lockturn' | 'schedule'>, readonly QueuePart[]>;
@@ -39,7 +41,7 @@ export function observedKeys(query: KvQuery): readonly string[] {
 
 interface Line {
   changed(): void;
-  close(): void;
+  close?(): void;
 }
 
 /** The lines that have observers, by name. */
@@ -49,12 +51,14 @@ type Lines<Kind extends Line> = Map<
 >;
 
 /**
- * The observers of one node's state. Those that compete for a lock or for jobs stand in a line, which wakes
- * only the ones that can win. Any other observer is woken by each change that can affect its query.
+ * The observers of one node's state. Those that wait for a lock, for jobs or for their results stand in a
+ * line, which wakes only the ones that a change concerns. Any other observer is woken by each change that can
+ * affect its query.
  */
 export class Observers {
   readonly #deps: ObserverDeps;
   readonly #lockLines: Lines<LockLine> = new Map();
+  readonly #resultLines: Lines<ResultLine> = new Map();
   readonly #workerLines: Lines<WorkerLine> = new Map();
 
   constructor(deps: ObserverDeps) {
@@ -64,64 +68,64 @@ export class Observers {
   /** @param wake is called when the result for the observer may have changed. */
   add(query: KvQuery, wake: () => void): Observer {
     if (query.op === 'jobs') return this.#addQueueObserver(query, wake);
-    if (query.op !== 'lockturn') return { placeholder: null, close: this.#follow(query, wake) };
-    const create = () => new LockLine(this.#deps, query.name);
-    const { line, leave } = this.#useLine(this.#lockLines, query, create);
-    const waiter = line.join(query, wake);
-    return {
-      get placeholder() {
-        return waiter.placeholder;
-      },
-      close: () => leave(waiter),
-    };
+    if (query.op === 'lockturn') {
+      const create = () => new LockLine(this.#deps, query.name);
+      return this.#join(this.#lockLines, query, create, (line) => line.join(query, wake));
+    }
+    if (query.op === 'getjobs' && query.ids.length > 0) {
+      const create = () => new ResultLine(this.#deps.machine.systemChanges, observedKeys(query));
+      return this.#join(this.#resultLines, query, create, (line) => line.join(query.ids, wake));
+    }
+    return { placeholder: null, close: this.#follow(query, wake) };
   }
 
   /** The observer joins the queue's line with its first demand, which clients of release 0.8.0 never send. */
   #addQueueObserver(query: Extract<KvQuery, { readonly op: 'jobs' }>, wake: () => void): Observer {
-    let worker: Required<Observer> | null = null;
-    let close = this.#follow(query, wake);
-    const join = (): Required<Observer> => {
-      const create = () => new WorkerLine(this.#deps, query.name);
-      const { line, leave } = this.#useLine(this.#workerLines, query, create);
-      const joined = line.join(wake);
-      close();
-      close = () => leave(joined);
-      wake();
-      return joined;
-    };
+    let worker: Observer | null = null;
+    const unfollow = this.#follow(query, wake);
+    const create = () => new WorkerLine(this.#deps, query.name);
     return {
       get placeholder() {
         return worker?.placeholder ?? null;
       },
-      demand(jobs) {
-        worker ??= join();
-        worker.demand(jobs);
+      demand: (jobs) => {
+        if (worker === null) {
+          worker = this.#join(this.#workerLines, query, create, (line) => line.join(wake));
+          unfollow();
+          wake();
+        }
+        worker.demand?.(jobs);
       },
-      close: () => close(),
+      close: () => (worker === null ? unfollow() : worker.close()),
     };
   }
 
-  /**
-   * Returns the line of the query's lock or queue, which lasts until all its observers have called `leave`.
-   */
-  #useLine<Kind extends Line>(
+  /** Joins the line of the query's lock or queue. A line lasts until all its observers are closed. */
+  #join<Kind extends Line>(
     lines: Lines<Kind>,
-    query: Extract<KvQuery, { readonly op: 'jobs' | 'lockturn' }>,
+    query: ObservedQuery,
     create: () => Kind,
-  ): { readonly line: Kind; readonly leave: (observer: Observer) => void } {
+    join: (line: Kind) => Observer,
+  ): Observer {
     const { name } = query;
     const line = lines.get(name)?.line ?? create();
     const entry = lines.get(name) ?? { line, unfollow: this.#follow(query, () => line.changed()), size: 0 };
     lines.set(name, entry);
     entry.size++;
-    const leave = (observer: Observer): void => {
-      observer.close();
-      if (--entry.size > 0) return;
-      lines.delete(name);
-      entry.unfollow();
-      line.close();
+    const observer = join(line);
+    return {
+      get placeholder() {
+        return observer.placeholder;
+      },
+      demand: (jobs) => observer.demand?.(jobs),
+      close() {
+        observer.close();
+        if (--entry.size > 0) return;
+        lines.delete(name);
+        entry.unfollow();
+        line.close?.();
+      },
     };
-    return { line, leave };
   }
 
   #follow(query: KvQuery, wake: () => void): () => void {

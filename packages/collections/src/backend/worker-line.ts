@@ -114,7 +114,7 @@ export class WorkerLine {
   }
 
   /** Adds a worker, which must then state its demand. */
-  join(wake: () => void): Required<Observer> {
+  join(wake: () => void): Observer {
     const worker: Worker = { wake, demand: 0, capacity: 0, call: null, seesState: false };
     this.#workers.add(worker);
     return {

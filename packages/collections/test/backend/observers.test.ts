@@ -1,5 +1,5 @@
 import { type KvCommand, KvMachine } from '@smalti/keyspace';
-import { NO_TERMS, OK } from '@smalti/keyspace/internal/wire';
+import { decodeTakenJobs, NO_TERMS, OK, type TakenJob } from '@smalti/keyspace/internal/wire';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { queueObservation } from '../../src/backend/local-view.ts';
@@ -16,6 +16,7 @@ function setUp() {
   const all: Observer[] = [];
   return {
     sim,
+    machine,
     all,
     /** The numbers of the observers that were woken by the last command, or since. */
     woken,
@@ -115,6 +116,18 @@ describe('the workers of a queue', () => {
     await apply(put(1));
     expect([called(), woken]).toEqual([[2, 3], new Set([2, 3])]);
   });
+});
+
+it('a change of a job wakes only those that observe this job or its whole queue', async () => {
+  const { apply, add, woken, machine } = setUp();
+  await apply({ op: 'put', name: 'q', payloads: ['a', 'b'], delay: 0 });
+  const take = { op: 'takejobs', name: 'q', terms: NO_TERMS, count: 2, suspect: false } as const;
+  const { jobs } = decodeTakenJobs(machine.apply(take, { time: machine.time }));
+  for (const ids of [...jobs.map(({ id }) => [id]), []])
+    add({ op: 'getjobs', name: 'q', ids, values: false });
+  const { id, token } = jobs[1] as TakenJob;
+  await apply({ op: 'settle', name: 'q', id, token, how: 'dead', delay: 0, reason: '' });
+  expect(woken).toEqual(new Set([1, 2]));
 });
 
 describe('the waiters of a lock', () => {

@@ -1,6 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import { formatJobId, type JobView } from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../../backend/local-view.ts';
+import type { Observation } from '../../backend/state-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
 import { isFinalError } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
@@ -17,7 +18,12 @@ export interface ResultOptions extends CallOptions {
 
 const IDS_PER_QUERY = 1_000;
 /**
- * Every change of the queue makes this process look up all awaited jobs. To limit the load, the process then
+ * A process that awaits up to this many jobs observes those jobs. Any other observes the whole queue, because
+ * it would have to replace its observation too often.
+ */
+const MAX_OBSERVED_IDS = 16;
+/**
+ * Every observed change makes this process look up all awaited jobs. To limit the load, the process then
  * pauses. The pause in milliseconds is the number of jobs divided by this constant.
  */
 const IDS_PER_PAUSE_MS = 50;
@@ -42,6 +48,8 @@ export class ResultWaiters {
   readonly #onEmpty: () => void;
   readonly #waiters = new Set<Waiter>();
   readonly #wakeUp = new Notifier();
+  /** `ids` is empty for an observation of the whole queue. */
+  #observed: { readonly ids: readonly string[]; readonly observation: Observation } | null = null;
   #isStale = false;
   #isFollowing = false;
 
@@ -91,19 +99,14 @@ export class ResultWaiters {
    * It never rejects.
    */
   async #followQueue(): Promise<void> {
-    const { client, key: name } = this.#storedKey;
+    const { client } = this.#storedKey;
     this.#isFollowing = true;
-    const ends: (() => void)[] = [];
+    const unlisten = abortEvent(client.ended)(() => this.#markStale());
     try {
-      const observation = viewOf(client).observe({ op: 'getjobs', name, ids: [], values: false });
-      const markStale = (): void => this.#markStale();
-      ends.push(observation.changed(markStale), abortEvent(client.ended)(markStale), () =>
-        observation.close(),
-      );
       while (this.#waiters.size > 0) {
-        observation.current();
+        const observed = this.#observe().current();
         this.#isStale = false;
-        const pauseMs = await this.#refreshWaiters();
+        const pauseMs = await this.#refreshWaiters(observed === undefined ? [] : parseJobPage(observed).jobs);
         if (pauseMs >= 1) await waitForAny(client.clock, pauseMs, abortEvent(client.ended));
         await this.#wakeUp.until(client.clock, () => this.#isStale || this.#waiters.size === 0);
       }
@@ -113,16 +116,38 @@ export class ResultWaiters {
         waiter.changed.notify();
       }
     }
-    for (const end of ends) end();
+    unlisten();
+    this.#observed?.observation.close();
     this.#onEmpty();
+  }
+
+  /** Returns an observation that covers all awaited jobs. */
+  #observe(): Observation {
+    const { client, key: name } = this.#storedKey;
+    const before = this.#observed;
+    if (before?.ids.length === 0) return before.observation;
+    const ids = this.#waiters.size > MAX_OBSERVED_IDS ? [] : Array.from(this.#waiters, ({ id }) => id);
+    if (ids.length > 0 && before !== null && ids.every((id) => before.ids.includes(id)))
+      return before.observation;
+    before?.observation.close();
+    const observation = viewOf(client).observe({ op: 'getjobs', name, ids, values: false });
+    observation.changed(() => this.#markStale());
+    this.#observed = { ids, observation };
+    return observation;
   }
 
   /**
    * Updates all waiters, and returns how long to pause afterwards.
+   * @param observed may be stale, but a completed job stays completed, and needs no lookup.
    * @throws any error that retrying would not fix.
    */
-  async #refreshWaiters(): Promise<number> {
-    const waiters = [...this.#waiters];
+  async #refreshWaiters(observed: readonly JobView[]): Promise<number> {
+    const waiters: Waiter[] = [];
+    for (const waiter of this.#waiters) {
+      const view = observed.find(({ id, state }) => id === waiter.id && state === 'completed');
+      if (view === undefined) waiters.push(waiter);
+      else updateWaiter(waiter, view);
+    }
     // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can
     // be weak, since they are at least as new as that lookup.
     let consistency: 'strong' | 'weak' = waiters.some(({ view }) => view === undefined) ? 'strong' : 'weak';

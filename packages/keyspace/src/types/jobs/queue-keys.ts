@@ -72,6 +72,13 @@ export const SCHEDULE_QUEUE_PREFIX = 'schedule:';
 
 export type QueuePart = keyof typeof QUEUE_PARTS;
 
+/** The collections whose changes concern a caller that awaits a job's result. Their members are job ids. */
+export const RESULT_PARTS: readonly QueuePart[] = [
+  /* mark: wakes-producers */ 'outcomes',
+  'progress',
+  'dead',
+];
+
 export function queueKey(part: QueuePart, name: string): string {
   return QUEUE_PARTS[part][0] + name;
 }

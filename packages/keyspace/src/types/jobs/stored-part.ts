@@ -4,7 +4,7 @@ import { decodeScore, memberOfOrderKey, sortableScore } from '../../storage/entr
 import type { Content, Draft, Type } from '../../storage/entries/types.ts';
 import { type KvItem, textOf } from '../../storage/values/item.ts';
 import { decodeScored } from '../sorted-sets/member.ts';
-import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
+import { QUEUE_PARTS, type QueuePart, queueKey, RESULT_PARTS } from './queue-keys.ts';
 
 /**
  * One collection of a queue or of a batch. Calls inside {@link change} share one draft (writable copy) of the
@@ -15,9 +15,12 @@ export class StoredPart {
   readonly #system: Database;
   readonly #key: string;
   readonly #type: Type;
+  readonly #reportsMembers: boolean;
   #draft: Draft | null = null;
 
-  constructor(system: Database, key: string, type: Type) {
+  /** @param reportsMembers makes the change feed name each member that changes. */
+  constructor(system: Database, key: string, type: Type, reportsMembers = false) {
+    this.#reportsMembers = reportsMembers;
     this.#system = system;
     this.#key = key;
     this.#type = type;
@@ -87,8 +90,8 @@ export class StoredPart {
     }
     this.#system.change(this.#key, this.#type, (draft) => {
       this.#draft = draft;
-      // Observers of a queue read its state again, so the change feed need not hold each member.
-      draft.changeWhole();
+      // Most observers of a queue read its state again, so the change feed need not hold each member.
+      if (!this.#reportsMembers) draft.changeWhole();
       work(draft);
       this.#draft = null;
       return OK;
@@ -97,5 +100,5 @@ export class StoredPart {
 }
 
 export function queuePart(system: Database, part: QueuePart, name: string): StoredPart {
-  return new StoredPart(system, queueKey(part, name), QUEUE_PARTS[part][1]);
+  return new StoredPart(system, queueKey(part, name), QUEUE_PARTS[part][1], RESULT_PARTS.includes(part));
 }
