@@ -198,7 +198,7 @@ it('a worker repeats its demand on each connection, and whenever the node has en
     .work(() => {}, { concurrency: 3 })
     .catch(() => {});
   await advance(10);
-  const { id } = nodes.requests.find(({ observe }) => observe != null) ?? {};
+  const { id = 0 } = nodes.requests.find(({ observe }) => observe != null) ?? {};
   expect(demands()).toEqual([0, 3]);
   const replies = [{ id, answer: { results: [kvResults.encode(OK)] } }];
   nodes.sockets[0]?.received(encodeNodeFrame({ replies, online: true }));

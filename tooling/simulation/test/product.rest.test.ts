@@ -29,7 +29,7 @@ const PINNED_SEEDS = [
  * The first test prints the seeds to use when the plans have changed. It keeps those that still add a
  * feature. That includes the seeds beyond its search, which were picked for their measured processor time.
  */
-const CHOSEN_SEEDS = [35330, 38349, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 6229, 356];
+const CHOSEN_SEEDS = [35330, 38349, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 6229, 20353];
 const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
 /** Together, these seeds reach every situation of the service's workload, and of slow loads. */
 const SERVICE_SEEDS = [

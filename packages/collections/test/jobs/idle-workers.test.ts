@@ -30,9 +30,9 @@ async function setUp(processCount: number, workersEach: number, options: WorkOpt
   // The nodes race for the first job.
   await sim.runFor(100);
   await timeStart();
-  log.length = 0;
+  const firstIndex = log.length;
   starts.length = 0;
-  const countTakes = (): number => log.filter((op) => op === 'takejobs').length;
+  const countTakes = (): number => log.slice(firstIndex).filter((op) => op === 'takejobs').length;
   return { harness, sim, queue, starts, timeStart, countTakes };
 }
 
@@ -112,9 +112,9 @@ describe('a schedule that many processes declare', () => {
     let runs = 0;
     for (const i of range(10)) void declare(harness.process(`p${i}`), () => void runs++);
     await harness.sim.runFor(2_500);
-    harness.log.length = 0;
+    const firstIndex = harness.log.length;
     await harness.sim.runFor(5_000);
     expect(runs).toBe(7);
-    expect(harness.log.filter((op) => op === 'calendarfire')).toHaveLength(5);
+    expect(harness.log.slice(firstIndex).filter((op) => op === 'calendarfire')).toHaveLength(5);
   });
 });

@@ -32,10 +32,10 @@ describe('a contended lock', () => {
     void markHandled(lockOf(c).acquire());
     await sim.runFor(50);
     a.node.kill();
-    harness.log.length = 0;
+    const firstIndex = harness.log.length;
     await sim.complete(first);
     expect(sim.now).toBeLessThan(1_050);
-    expect(harness.log).toEqual(['lock']);
+    expect(harness.log.slice(firstIndex)).toEqual(['lock']);
   });
 
   it('keeps the rank of callers that arrive before their process knows group time', async () => {
