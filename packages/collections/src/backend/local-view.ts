@@ -4,7 +4,7 @@ import type { Changes, KvCondition, KvQuery } from '@smalti/keyspace/internal/wi
 import { pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { type Listen, Notifier, untilAnswered } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
-import type { Observer } from './observer.ts';
+import type { ObservedQuery, Observer } from './observer.ts';
 import type {
   Backend,
   Feed,
@@ -17,7 +17,6 @@ import type {
   Looked,
   MirrorOptions,
   Observation,
-  ObservedQuery,
   StateView,
 } from './state-view.ts';
 

@@ -1,6 +1,15 @@
 import type { Clock, Random } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
-import type { KvResult } from '@smalti/keyspace/internal/wire';
+import type { KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
+
+/**
+ * A query whose result can be observed for changes. `observedKeys` returns the keys on which the result
+ * depends.
+ */
+export type ObservedQuery = Extract<
+  KvQuery,
+  { readonly op: 'lockturn' | 'jobs' | 'getjobs' | 'jobevents' | 'cancelledjobs' | 'schedule' }
+>;
 
 /** The parts of a node that its observers depend on. */
 export interface ObserverDeps {

@@ -8,9 +8,8 @@ import {
   waitersKey,
 } from '@smalti/keyspace/internal/wire';
 import { LockLine } from './lock-line.ts';
-import type { Observer, ObserverDeps } from './observer.ts';
+import type { ObservedQuery, Observer, ObserverDeps } from './observer.ts';
 import { ResultLine } from './result-line.ts';
-import type { ObservedQuery } from './state-view.ts';
 import { WorkerLine } from './worker-line.ts';
 
 /**

@@ -3,6 +3,7 @@ import type { Change, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/in
 import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import type { Listen } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
+import type { ObservedQuery } from './observer.ts';
 
 /**
  * The typed API runs on a backend: a member, which has the state, or a client, which has none. Code that
@@ -61,15 +62,6 @@ export interface Looked {
   /** If `look` was called with `options`, the read includes all writes up to this log index. */
   readonly at: number;
 }
-
-/**
- * A query whose result can be observed for changes. `observedKeys` returns the keys on which the result
- * depends.
- */
-export type ObservedQuery = Extract<
-  KvQuery,
-  { readonly op: 'lockturn' | 'jobs' | 'getjobs' | 'jobevents' | 'cancelledjobs' | 'schedule' }
->;
 
 /**
  * A subscription to a query's result. The result may be stale, so use it only to decide when to send a
