@@ -19,7 +19,7 @@ export interface VerifiedBackup {
 }
 
 /** The read-ahead in bytes. A tree walk visits the chunks in roughly the order they were written. */
-const READ_AHEAD_BYTES = 64 * 1024;
+const READ_AHEAD_BYTES = 256 * 1024;
 /** The number of chunks between progress reports. */
 const PROGRESS_EVERY_CHUNKS = 256;
 

@@ -79,12 +79,14 @@ export async function writeDump(
   let text = `${JSON.stringify({ smalti: 'dump', format, ...header })}\n`;
   let total = 0;
   for await (const batch of rows) {
-    for (const stored of batch) {
+    if (batch.length === 0) continue;
+    const lines = batch.map((stored) => {
       const row = toJsonRow(stored);
       counts.set(row.map, (counts.get(row.map) ?? 0) + 1);
-      total += 1;
-      text += `${JSON.stringify(row)}\n`;
-    }
+      return JSON.stringify(row);
+    });
+    total += lines.length;
+    text += `${lines.join('\n')}\n`;
     if (text.length < PIECE_LENGTH) continue;
     await write(Buffer.from(text), total);
     text = '';
