@@ -75,6 +75,7 @@ export {
   isMarkedAsService,
   type PagedReads,
   type PinnedState,
+  type QueryAnswer,
   type QueryHooks,
   type ReadSetShare,
   type RoundCall,

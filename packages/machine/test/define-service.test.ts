@@ -431,7 +431,10 @@ describe('a query of a service', () => {
     );
     replica.round(put('a', 1));
     replica.settle();
-    expect(done).toHaveBeenCalledExactlyOnceWith({ result: 5, at: { term: 1, index: 0 } }, 5);
+    expect(done).toHaveBeenCalledExactlyOnceWith(
+      { bytes: Uint8Array.of(4, 5), at: { term: 1, index: 0 } },
+      5,
+    );
   });
 
   it('gives no result after a failed read, or after closing', () => {

@@ -26,8 +26,8 @@ function setUp(mode: string) {
   const ask = (state: PinnedState) => {
     const done: Parameters<typeof replica.hooks.ask>[1] = (outcome) =>
       replica.answers.push(
-        'result' in outcome
-          ? `${outcome.result} at ${outcome.at.index}`
+        'bytes' in outcome
+          ? `${outcome.decode()} at ${outcome.at.index}`
           : (outcome.error as SmaltiError).code,
       );
     replica.hooks.ask(query, done, { source: replica, state });

@@ -113,7 +113,7 @@ export class ServiceReplica {
     const describe = ({ cause, code }: SmaltiError) => (cause instanceof RejectCommand ? cause.reason : code);
     for (const query of queries)
       this.hooks.ask(query, (outcome) =>
-        this.answers.push('result' in outcome ? outcome.result : describe(outcome.error as SmaltiError)),
+        this.answers.push('bytes' in outcome ? outcome.decode() : describe(outcome.error as SmaltiError)),
       );
     return this;
   }

@@ -1,6 +1,7 @@
 import { anyInput } from '@smalti/config/any-input';
 import { cursor, silentLogger, type TicketValidator } from '@smalti/core';
 import { type ServiceHooks, serviceOf } from '@smalti/core-internal';
+import { valueCodec } from '@smalti/machine';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { defineService, mapOf } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
@@ -123,7 +124,7 @@ describe.each(['member', 'client'])('live queries on a %s', { timeout: 60_000 },
     await cluster.advance(100);
     await api.close();
     await Promise.all(readers.map(({ ended }) => ended));
-    expect(runs).toEqual(['a', 'a', 'b']);
+    expect(runs).toEqual(['a', 'b']);
   });
 
   it('refuses only the query for whose read set the node has no room', async () => {
@@ -146,7 +147,8 @@ describe.each(['member', 'client'])('live queries on a %s', { timeout: 60_000 },
     await commands.add('a');
     const ask = vi.spyOn(Object.getPrototypeOf(serviceOf(machine())) as ServiceHooks, 'ask');
     onTestFinished(() => ask.mockRestore());
-    ask.mockImplementationOnce((_, done) => queueMicrotask(() => done({ result: -1, at: cursor(1, 1) }, 0)));
+    const outdated = { bytes: valueCodec.encode(-1), at: cursor(1, 1), decode: () => -1 };
+    ask.mockImplementationOnce((_, done) => queueMicrotask(() => done(outdated, 0)));
     expect(await next(results)).toBe(1);
     expect(ask).toHaveBeenCalledTimes(2);
   });

@@ -390,6 +390,15 @@ export interface RoundHooks extends Pick<SenderHooks, 'logsWrites'> {
   prepare(calls: readonly RoundCall[], maxBytes: number): readonly Uint8Array[];
 }
 
+/** The result of a query, and the position of the state that it has read. */
+export interface QueryAnswer {
+  /** The result in the service's result codec. Equal live queries share this array, so never change it. */
+  readonly bytes: Uint8Array;
+  readonly at: Cursor;
+  /** Returns a new copy of the result. */
+  decode(): unknown;
+}
+
 /** Handles and servers run queries and live queries through these hooks. */
 export interface QueryHooks {
   /**
@@ -401,15 +410,12 @@ export interface QueryHooks {
   /** Pins the current state. It must not be called while the state is changing. */
   pin(): PinnedState;
   /**
-   * Runs a query on the current state, within the time limit. `done` is called later, once, with a copy of
-   * the result and the running time.
+   * Runs a query on the current state, within the time limit. `done` is called later, once, with the outcome
+   * and the running time. That time is 0 for a live query that has shared the run of an equal one.
    */
   ask(
     query: unknown,
-    done: (
-      outcome: { readonly result: unknown; readonly at: Cursor } | { readonly error: unknown },
-      ms: number,
-    ) => void,
+    done: (outcome: QueryAnswer | { readonly error: unknown }, ms: number) => void,
     asker?: Asker,
   ): void;
 }

@@ -24,6 +24,8 @@ export interface QueryContext {
    * The node sets `caller` from the ticket, and a client cannot override it. The issuer is `""` if the ticket
    * has none. Compare and store the whole text, because two issuers may use the same subject. A member may
    * pass any text as {@link CallerOptions.caller}.
+   *
+   * Equal live queries [share a run](docs/reference/services.md#shared-runs), unless that run reads `caller`.
    */
   readonly caller: string | null;
   /**

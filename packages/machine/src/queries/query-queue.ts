@@ -1,11 +1,13 @@
 // This file queues the queries of a service, and runs them in groups under the time limit. Waiting does not
 // change what an ordinary query reads: it gets the state from the moment when it was queued. A live query,
 // which runs again whenever its data changes, gets the newest state, or the one that its asker has pinned.
+// Equal live queries that read the same state share one run, unless its handler reads `caller`.
 import { type Cursor, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import {
   type Asker,
   abortedError,
   type PinnedState,
+  type QueryAnswer,
   type QueryHooks,
   ServiceReason,
 } from '@smalti/core-internal';
@@ -16,6 +18,9 @@ import { HandlerScope } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';
 import type { Flows, Waiter } from '../time-limits/flows.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
+import { START_WINDOW } from '../time-limits/service-slice.ts';
+import { valueCodec } from '../values/value-codec.ts';
+import { type EqualGroup, EqualQueries } from './equal-queries.ts';
 import { KEEP_READS, MARK_STALE, type TrackedCall, WATCH_READS } from './live-reads.ts';
 import { ReadSet } from './read-set.ts';
 
@@ -26,6 +31,11 @@ type Outcome = Parameters<Done>[0];
 const DEFER_MS = 1000;
 /** A time slice is offered at most this many queries. Few costly ones fit into its time. */
 const MAX_OFFERS = Object.freeze({ quick: 2_048, costly: 128 });
+/**
+ * After a time slice, results of this total size go to queries that have not run. Each is copied into a reply
+ * in the same turn, so further queries wait for the next run.
+ */
+const MAX_SHARED_BYTES = 16 * 1024 * 1024;
 
 /** Returns true if a live query was not run, and will be marked as stale. */
 export function isDeferred(outcome: Outcome): boolean {
@@ -54,8 +64,34 @@ interface QueuedQuery {
   readonly state: SharedState | null;
   /** Null once the query has an outcome. */
   waiter: Waiter<QueuedQuery> | null;
+  /** Null for a query that shares no run. */
+  equals: EqualGroup<QueuedQuery> | null;
   unwatch: (() => void) | null;
   runningMs: number;
+}
+
+/** A query that a time slice has picked. The watchdog may terminate its run at any point. */
+interface Run {
+  readonly query: QueuedQuery;
+  readonly store: AnyStore;
+  /** Null unless the query is live. */
+  readonly reads: ReadSet | null;
+  /** True once the handler of a live query has returned without reading `caller`. */
+  isShareable: boolean;
+}
+
+class Answer implements QueryAnswer {
+  readonly bytes: Uint8Array;
+  readonly at: Cursor;
+
+  constructor(bytes: Uint8Array, at: Cursor) {
+    this.bytes = bytes;
+    this.at = at;
+  }
+
+  decode(): unknown {
+    return valueCodec.decode(this.bytes);
+  }
 }
 
 /** The queue reads its replica through this interface. */
@@ -64,8 +100,8 @@ interface QuerySource {
   capture(): AnyStore;
   /** Returns the number of changes that have been checked against the read sets of live queries. */
   changeCount(): number;
-  /** Runs the schema and the handler, and returns a copy of the result. */
-  run(call: ServiceCall, scope: HandlerScope): unknown;
+  /** Runs the schema and the handler, and returns the encoded result. */
+  run(call: ServiceCall, scope: HandlerScope, onCallerRead?: () => void): Uint8Array;
 }
 
 /**
@@ -79,6 +115,7 @@ export class QueryQueue {
   readonly #runs: LimitedRuns;
   readonly #source: QuerySource;
   readonly #flows: Flows<QueuedQuery>;
+  readonly #equalQueries = new EqualQueries<QueuedQuery>();
   #currentState: SharedState = { snapshot: null, readers: 0 };
   /** Each pin counts as one reader of its state. */
   readonly #pins = new Map<PinnedState, SharedState>();
@@ -110,10 +147,21 @@ export class QueryQueue {
       const state = pin ? this.#pins.get(pin) : KEEP_READS in call ? null : this.#currentState;
       if (state === undefined) throw replacedError();
       const at = pin?.at ?? this.#runs.host.applied();
-      const queued: QueuedQuery = { call, at, done, asker, state, waiter: null, unwatch: null, runningMs: 0 };
+      const queued: QueuedQuery = {
+        call,
+        at,
+        done,
+        asker,
+        state,
+        waiter: null,
+        equals: null,
+        unwatch: null,
+        runningMs: 0,
+      };
       if (state !== null) state.readers += 1;
       if (pin) queued.call[WATCH_READS]?.();
       queued.waiter = this.#flows.add(queued, call, asker?.source);
+      if (KEEP_READS in call) queued.equals = this.#equalQueries.add(queued, call);
       this.#unwatched.push(queued);
     } catch (error) {
       this.#deliveries.push(() => done({ error }, 0));
@@ -215,29 +263,30 @@ export class QueryQueue {
     };
   }
 
-  #runSlice(queries: readonly QueuedQuery[]): void {
+  #runSlice(offers: readonly QueuedQuery[]): void {
     const { host } = this.#runs;
-    const source = this.#source;
     let lastScope: HandlerScope | undefined;
     host.checkReads();
     const applied = host.applied();
-    const readSets: ReadSet[] = [];
+    const runs: Run[] = [];
+    const picks = this.#pickRuns(offers);
     const outcomes = this.#runs.run<Outcome>({
       kind: 'query',
-      callAt: (index) => queries[index]?.call ?? null,
-      sourceAt: (index) => queries[index]?.asker?.source,
-      run: (call, index, beforeRead) => {
+      callAt: (index) => {
+        const run = runs[index] ?? picks.next().value;
+        if (run === undefined) return null;
+        runs[index] = run;
+        return run.query.call;
+      },
+      sourceAt: (index) => runs[index]?.query.asker?.source,
+      run: (_, index, beforeRead) => {
         lastScope?.close();
-        const query = queries[index] as QueuedQuery;
-        const { state } = query;
-        const at = state === null ? applied : query.at;
-        const scope = new HandlerScope(state?.snapshot ?? source.current(), this.#runs.warn, beforeRead);
-        if (KEEP_READS in call) scope.reads = readSets[index] = new ReadSet();
-        lastScope = scope;
-        return { result: source.run(call, scope), at };
+        const run = runs[index] as Run;
+        lastScope = new HandlerScope(run.store, this.#runs.warn, beforeRead);
+        return new Answer(this.#runHandler(run, lastScope), positionOf(run.query, applied));
       },
       onRunEnd: (index, ms) => {
-        (queries[index] as QueuedQuery).runningMs += ms;
+        (runs[index] as Run).query.runningMs += ms;
       },
       fail: (call, failure) => ({
         error:
@@ -250,14 +299,73 @@ export class QueryQueue {
     // A handler may have caught the error of a damaged chunk.
     host.checkReads();
     for (const [index, outcome] of outcomes.entries()) {
-      const query = queries[index] as QueuedQuery;
-      if ('result' in outcome || (outcome.error as SmaltiError).code === 'REJECTED')
-        query.call[KEEP_READS]?.(readSets[index] ?? new ReadSet(), query.state?.changeCount);
-      if (isDeferred(outcome)) this.#deferred.add(query.call);
-      this.#settle(query, outcome);
+      const { query, reads } = runs[index] as Run;
+      this.#finish(query, outcome, reads);
     }
+    this.#shareResults(runs, outcomes, applied);
     if (this.#deferred.size > 0)
       this.#deferTimer ??= host.clock.setTimer(DEFER_MS, () => this.#wakeDeferred());
+  }
+
+  /**
+   * Lists the runs of a time slice. It skips each query that can share an earlier one, once that has ended.
+   */
+  *#pickRuns(offers: readonly QueuedQuery[]): Generator<Run, undefined> {
+    const sharedStores = new Map<QueuedQuery['equals'], AnyStore[]>();
+    for (const query of offers) {
+      const { call, equals } = query;
+      const store = this.#storeOf(query);
+      if (sharedStores.get(equals)?.includes(store)) continue;
+      const run: Run = { query, store, reads: KEEP_READS in call ? new ReadSet() : null, isShareable: false };
+      yield run;
+      if (run.isShareable) sharedStores.set(equals, [...(sharedStores.get(equals) ?? []), store]);
+    }
+  }
+
+  #runHandler(run: Run, scope: HandlerScope): Uint8Array {
+    const { call, equals } = run.query;
+    scope.reads = run.reads;
+    if (equals === null) return this.#source.run(call, scope);
+    let hasReadCaller = false;
+    const bytes = this.#source.run(call, scope, () => {
+      hasReadCaller = true;
+    });
+    run.isShareable = /* mark: shareable-run */ !hasReadCaller;
+    return bytes;
+  }
+
+  /**
+   * Gives the result of each shareable run to the equal queries that wait for the same state, whether or not
+   * they were offered to the time slice. A run that has exceeded its limit has no successful outcome, even if
+   * its handler has returned.
+   */
+  #shareResults(runs: readonly Run[], outcomes: readonly Outcome[], applied: Cursor): void {
+    const { clock, maxMs } = this.#runs.host;
+    let deadline: number | undefined;
+    let sharedBytes = 0;
+    for (const [index, outcome] of outcomes.entries()) {
+      const { query, store, reads, isShareable } = runs[index] as Run;
+      if (!isShareable || 'error' in outcome) continue;
+      for (const equal of query.equals?.queries ?? []) {
+        if (this.#storeOf(equal) !== store) continue;
+        // Indexing a large read set takes time for each query.
+        deadline ??= clock.now() + START_WINDOW * maxMs;
+        this.#finish(equal, new Answer(outcome.bytes, positionOf(equal, applied)), reads);
+        sharedBytes += outcome.bytes.length;
+        if (sharedBytes >= MAX_SHARED_BYTES || clock.now() > deadline) return;
+      }
+    }
+  }
+
+  #storeOf({ state }: QueuedQuery): AnyStore {
+    return state?.snapshot ?? this.#source.current();
+  }
+
+  #finish(query: QueuedQuery, outcome: Outcome, reads: ReadSet | null): void {
+    if (reads !== null && (!('error' in outcome) || (outcome.error as SmaltiError).code === 'REJECTED'))
+      query.call[KEEP_READS]?.(reads, query.state?.changeCount);
+    if (isDeferred(outcome)) this.#deferred.add(query.call);
+    this.#settle(query, outcome);
   }
 
   #wakeDeferred(): void {
@@ -276,6 +384,7 @@ export class QueryQueue {
     if (waiter === null) return;
     query.waiter = null;
     waiter.leave();
+    if (query.equals !== null) this.#equalQueries.delete(query, query.equals);
     query.unwatch?.();
     if (state !== null) removeReader(state);
     this.#deliveries.push(() => done(outcome, runningMs));
@@ -284,6 +393,11 @@ export class QueryQueue {
   #deliver(): void {
     for (const deliver of this.#deliveries.splice(0)) deliver();
   }
+}
+
+/** A live query without a pin reads the newest state. */
+function positionOf({ state, at }: QueuedQuery, applied: Cursor): Cursor {
+  return state === null ? applied : at;
 }
 
 function removeReader(state: SharedState): void {

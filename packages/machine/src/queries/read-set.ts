@@ -2,7 +2,7 @@
 // exist. If the ranges take too much memory, they are merged into wider ones. The result may then cover keys
 // that were not read, but it never omits a key that was.
 import { PREFIX_END, type ReadRecorder } from '../maps/machine-map.ts';
-import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
+import { borrowBytes, fromCharCodes } from '../values/binary-string.ts';
 
 /** The largest read set that a live query keeps. */
 const MAX_READ_SET_BYTES = 512 * 1024;
@@ -19,10 +19,12 @@ export interface KeyRange {
   readonly to: string;
 }
 
-/** Records the reads of one run. It shares nothing, because the watchdog may terminate the run. */
+/** Records the reads of one run. It changes nothing else, because the watchdog may terminate the run. */
 export class ReadSet implements ReadRecorder {
   #ranges: KeyRange[] = [];
   #bytes = 0;
+  /** Caches the merged ranges until the next read, because each query that shares the run needs them. */
+  #merged: readonly KeyRange[] | null = null;
 
   addKey(key: string): void {
     this.#add(shorten(key, `${key}\0`, MAX_BOUND_BYTES));
@@ -36,6 +38,7 @@ export class ReadSet implements ReadRecorder {
     if (last !== undefined && range.from <= last.from && range.to >= last.to) {
       this.#bytes += rangeBytes(range) - rangeBytes(last);
       this.#ranges[this.#ranges.length - 1] = range;
+      this.#merged = null;
     } else this.#add(range);
   }
 
@@ -43,8 +46,8 @@ export class ReadSet implements ReadRecorder {
    * Returns sorted, disjoint ranges that cover all reads. They exceed `maxBytes` only if one short range for
    * each map does.
    */
-  fit(maxBytes: number): KeyRange[] {
-    const ranges = mergeOverlapping(this.#ranges);
+  fit(maxBytes: number): readonly KeyRange[] {
+    const ranges = this.#mergedRanges;
     const limit = Math.min(maxBytes, MAX_READ_SET_BYTES);
     return totalBytes(ranges) <= limit ? ranges : widen(ranges, limit);
   }
@@ -52,17 +55,24 @@ export class ReadSet implements ReadRecorder {
   /** Returns true if each range that was read lies within one of these, which must be sorted. */
   isCoveredBy(ranges: readonly KeyRange[]): boolean {
     let at = 0;
-    return mergeOverlapping(this.#ranges).every(({ from, to }) => {
+    return this.#mergedRanges.every(({ from, to }) => {
       while (at < ranges.length && (ranges[at] as KeyRange).to < to) at++;
       return at < ranges.length && (ranges[at] as KeyRange).from <= from;
     });
   }
 
+  get #mergedRanges(): readonly KeyRange[] {
+    this.#merged ??= mergeOverlapping(this.#ranges);
+    return this.#merged;
+  }
+
   #add(range: KeyRange): void {
     this.#ranges.push(range);
+    this.#merged = null;
     this.#bytes += rangeBytes(range);
     if (this.#bytes <= 3 * MAX_READ_SET_BYTES) return;
-    this.#ranges = this.fit(MAX_READ_SET_BYTES);
+    this.#ranges = [...this.fit(MAX_READ_SET_BYTES)];
+    this.#merged = null;
     this.#bytes = totalBytes(this.#ranges);
   }
 }
@@ -72,12 +82,9 @@ export function totalBytes(ranges: readonly KeyRange[]): number {
   return ranges.reduce((sum, range) => sum + rangeBytes(range), 0);
 }
 
-const copyBuffer = new Uint8Array(2 * MAX_BOUND_BYTES);
-
 /** Returns a copy of a bound, because a slice would keep the whole of a long key or of a chunk in memory. */
 export function copyBound(bound: string): string {
-  const bytes = binaryToBytes(bound, bound.length <= copyBuffer.length ? copyBuffer : undefined);
-  return fromCharCodes(bytes, 0, bound.length);
+  return fromCharCodes(borrowBytes(bound));
 }
 
 function rangeBytes({ from, to }: KeyRange): number {

@@ -69,7 +69,7 @@ import { readPage, selectTasks } from '../tasks/task-selection.ts';
 import { changesTasks, type TaskRef, Tasks } from '../tasks/tasks.ts';
 import { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
-import { decodeStored, encodeStored, valueCodec } from '../values/value-codec.ts';
+import { decodeStored, encodeStored, validateValue, valueCodec } from '../values/value-codec.ts';
 import { loggableCommand, replicatedContext, toMachineCommand, withoutIndexes } from './before-switch.ts';
 import { CommandRunner, createCommandTurns, NOT_RUN } from './command-runner.ts';
 
@@ -122,7 +122,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       current: () => this.store,
       capture: () => this.#indexes.captured(this.createSnapshot()),
       changeCount: () => this.#liveReads.changeCount,
-      run: (call, scope) => this.#runQuery(call, scope),
+      run: (call, scope, onCallerRead) => this.#runQuery(call, scope, onCallerRead),
     });
     this.#attachment = {
       host,
@@ -364,7 +364,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const call = requireCall('query', query);
     const scope = new HandlerScope(this.store, this.diagnostics.warn);
     try {
-      return this.#runQuery(call, scope);
+      return valueCodec.decode(this.#runQuery(call, scope));
     } catch (thrown) {
       throw toError('query', toFailure(`the query ${call.name}`, thrown));
     } finally {
@@ -435,13 +435,17 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return super.apply(command, context);
   }
 
-  #runQuery(call: ServiceCall, scope: HandlerScope): unknown {
+  /** Returns the encoded result. */
+  #runQuery(call: ServiceCall, scope: HandlerScope, onCallerRead?: () => void): Uint8Array {
     const builtIn = decodeTaskCall(call);
     if (builtIn?.[0] === '@list')
-      return new Repetitions(this.#table, scope, this.#attachment?.host).listWithTasks(builtIn[1]);
+      return encodeResult(
+        new Repetitions(this.#table, scope, this.#attachment?.host).listWithTasks(builtIn[1]),
+      );
     if (builtIn?.[0] === '@page') {
       const [, ...input] = builtIn;
-      return readPage(new Tasks(scope), new Repetitions(this.#table, scope, this.#attachment?.host), input);
+      const repetitions = new Repetitions(this.#table, scope, this.#attachment?.host);
+      return encodeResult(readPage(new Tasks(scope), repetitions, input));
     }
     const operation = findOperation(this.#table, 'query', call);
     const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
@@ -456,10 +460,13 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
         throw rejection;
       },
     };
+    const given = onCallerRead === undefined ? context : watchCaller(context, onCallerRead);
     try {
-      const result = encodeResult(findHandler(operation, this.version)(state, input, context));
+      const result = encodeResult(findHandler(operation, this.version)(state, input, given));
       if (rejection !== undefined) throw rejection;
-      return valueCodec.decode(result);
+      // A getter or an iterator in the result can break its encoding.
+      validateValue(result);
+      return result;
     } catch (thrown) {
       throw rejection ?? thrown;
     }
@@ -480,4 +487,23 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     this.#hasSwitchKey ??= this.store.get(SWITCH_KEY) !== undefined;
     return this.#hasSwitchKey;
   }
+}
+
+/**
+ * Returns an equal context that reports each read of `caller`. The accessor is an own, enumerable property,
+ * so a copy of the context counts as a read too.
+ */
+function watchCaller({ caller, reject }: QueryContext, onRead: () => void): QueryContext {
+  let current = caller;
+  return {
+    get caller() {
+      onRead();
+      return current;
+    },
+    // A wrapper in JavaScript may replace the caller.
+    set caller(replacement) {
+      current = replacement;
+    },
+    reject,
+  };
 }

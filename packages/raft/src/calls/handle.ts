@@ -228,7 +228,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
         const refusal = this.#refusalError('none');
         if (refusal !== null) done(refusal, null);
         else if ('error' in outcome) done(outcome.error as SmaltiError, null);
-        else done(null, { result: outcome.result as Result, at: outcome.at, ageMs });
+        else done(null, { result: outcome.decode() as Result, at: outcome.at, ageMs });
       },
       asker,
     );

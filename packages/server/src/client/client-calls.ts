@@ -518,7 +518,6 @@ export class ClientCalls {
     this.#tenant.charge(-reservedMs);
     if (this.#isStopped) return;
     if ('error' in outcome) this.#fail(id, outcome.error);
-    else if ('result' in outcome) this.#answer(id, outcome.result, outcome.at, 'none');
     else this.#outbox.send({ id, answer: { results: [outcome.bytes], ...outcome.at } }, outcome.bytes.length);
   }
 

@@ -5,10 +5,9 @@ import {
   ServiceReason,
   type TrackedQuery,
 } from '@smalti/core-internal';
-import { valueCodec } from '@smalti/machine/internal';
 import { isNodeFault, toCallError } from './call-codec.ts';
 import {
-  hashOf,
+  hashResult,
   type LiveDeps,
   type LiveSubscription,
   MAX_RUNS_IN_FLIGHT,
@@ -123,10 +122,10 @@ export class LiveQueries {
   #finish(live: LiveQuery, outcome: ServiceOutcome): void {
     const { outbox, cancel } = this.#deps;
     const { id } = live;
-    if ('result' in outcome) {
+    if ('bytes' in outcome) {
       if (!this.#admitRun(live, outcome.at.index)) return;
-      const bytes = valueCodec.encode(outcome.result);
-      if (this.#recordChange(live, hashOf(bytes)))
+      const { bytes } = outcome;
+      if (this.#recordChange(live, hashResult(bytes)))
         outbox.send({ id, answer: { results: [bytes], ...outcome.at } }, bytes.length);
       return;
     }

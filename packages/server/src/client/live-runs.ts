@@ -54,3 +54,12 @@ export function repairError(): SmaltiError {
 export function hashOf(content: Uint8Array | string): string {
   return createHash('sha256').update(content).digest('base64');
 }
+
+const resultHashes = new WeakMap<Uint8Array, string>();
+
+/** Hashes an encoded result only once, however many queries share it. */
+export function hashResult(bytes: Uint8Array): string {
+  const hash = resultHashes.get(bytes) ?? hashOf(bytes);
+  resultHashes.set(bytes, hash);
+  return hash;
+}

@@ -11,12 +11,12 @@ import {
   type TrackedQuery,
 } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace/internal';
-import { valueCodec } from '@smalti/machine/internal';
 import { hideException } from '../shares/holder-privacy.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
 import { overloaded } from './client-rights.ts';
 import {
   hashOf,
+  hashResult,
   type LiveDeps,
   type LiveSubscription,
   MAX_RUNS_IN_FLIGHT,
@@ -308,7 +308,7 @@ export class StoreUpdates {
   }
 
   #finishRun(update: Update, store: Store, outcome: ServiceOutcome): void {
-    const change = 'result' in outcome ? valueCodec.encode(outcome.result) : toCallError(outcome.error);
+    const change = 'bytes' in outcome ? outcome.bytes : toCallError(outcome.error);
     const ending = endingOf(store, change);
     if (ending !== null) {
       this.#deps.cancel(store.id);
@@ -325,7 +325,7 @@ export class StoreUpdates {
 
   /** The text of an exception is left out for a ticket holder, who must not learn that it has changed. */
   #digestOf(change: Change): string {
-    if (isBytes(change)) return hashOf(change);
+    if (isBytes(change)) return hashResult(change);
     const { code, cause, message } = this.#deps.rights.hasTicket ? hideException(change) : change;
     return `${code} ${hashOf(JSON.stringify([(cause as RejectCommand | undefined)?.reason, message]))}`;
   }

@@ -105,7 +105,11 @@ async function runQuery(
       (outcome, ms) => {
         tenant?.spend(ms);
         if ('error' in outcome) reject(outcome.error);
-        else resolve(outcome);
+        else
+          resolve({
+            result: tenant ? tenant.timed(() => outcome.decode()) : outcome.decode(),
+            at: outcome.at,
+          });
       },
       { source: handle, signal },
     ),

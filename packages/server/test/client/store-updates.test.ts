@@ -244,7 +244,8 @@ describe('an update', () => {
     page.pause();
     page.set({ a: 1, b: 1, c: 1 });
     await page.settle();
-    const finishNext = () => page.runs.shift()?.[1]({ result: new Uint8Array(MIB), at: cursor(1, 1) }, 0);
+    const answer = { bytes: valueCodec.encode(new Uint8Array(MIB)), at: cursor(1, 1), decode: () => null };
+    const finishNext = () => page.runs.shift()?.[1](answer, 0);
     finishNext();
     finishNext();
     expect(page.client.connection.heldBytes).toBeGreaterThan(2 * MIB);

@@ -22,6 +22,7 @@ export class TestEndpoint implements ProtocolServer {
   readonly #deps: ProtocolDeps;
   readonly #ports: NonNullable<NodeDeps['ports']>;
   readonly #connections = new Set<ClientConnection>();
+  readonly #deferredWork: (() => void)[] = [];
   #context: ClientContext | null = null;
   #isDraining = false;
   /** Ends the wait of `drain`. */
@@ -45,7 +46,7 @@ export class TestEndpoint implements ProtocolServer {
         nextTurn(written);
       },
       close: socket.close,
-      defer: nextTurn,
+      defer: context.serviceHooks === null ? nextTurn : this.#deferTogether,
     });
     this.#connections.add(connection);
     return {
@@ -86,6 +87,17 @@ export class TestEndpoint implements ProtocolServer {
     const reason = dismissalError(this.#context);
     for (const connection of this.#connections) connection.end(reason);
   }
+
+  /**
+   * Runs the work of all connections in one turn, as `setImmediate` does. Otherwise a service would answer
+   * each connection's live queries before the next one asks, and they would never share a run.
+   */
+  readonly #deferTogether = (work: () => void): void => {
+    if (this.#deferredWork.push(work) > 1) return;
+    this.#ports.scheduler.nextTurn(() => {
+      for (const each of this.#deferredWork.splice(0)) each();
+    });
+  };
 
   get #isFull(): boolean {
     const { maxHttpConnections = Number.POSITIVE_INFINITY } = this.#deps.settings.servers;

@@ -203,7 +203,7 @@ export class TestService<Commands, Queries> {
       let isAnswered = false;
       this.#hooks.ask(call, (outcome) => {
         isAnswered = true;
-        if ('result' in outcome) return resolve(outcome.result);
+        if ('bytes' in outcome) return resolve(outcome.decode());
         if ((outcome.error as SmaltiError).code === 'TIMEOUT') this.#gapsMs += GAP_MS;
         reject(outcome.error);
       });

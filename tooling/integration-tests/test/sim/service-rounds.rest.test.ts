@@ -99,7 +99,8 @@ class WordService {
   }
 
   ask(query: string, done: Parameters<ServiceHooks['ask']>[1]): void {
-    const answer = { result: this.words.join(), at: this.host.applied() };
+    const text = this.words.join();
+    const answer = { bytes: new TextEncoder().encode(text), at: this.host.applied(), decode: () => text };
     this.host.scheduler.endOfTurn(() => done(query === 'all' ? answer : { error: new Error(query) }, 0));
   }
 }

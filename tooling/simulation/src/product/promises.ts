@@ -392,7 +392,7 @@ export const PROMISES = {
   },
   'callers-are-verified': {
     subject: 'Services',
-    text: "A client's `caller` comes from its ticket. A client cannot send raw writes in place of a command, or call an internal command, an action, or a name that its ticket does not grant. A ticket holder never gets the text of an exception.",
+    text: "A client's `caller` comes from its ticket. A client cannot send raw writes in place of a command, or call an internal command, an action, or a name that its ticket does not grant. A ticket holder never gets the text of an exception, or a live result that was computed for another caller.",
     conditions: 'Members are trusted, and may name any caller.',
   },
   'scheduled-commands-run-once': {

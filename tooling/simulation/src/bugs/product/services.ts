@@ -20,6 +20,12 @@ const withTickets = withService(
   { clients: 3, credential: 'ticket', maxDelayMs: 40 },
 );
 const withPages = withService(['lost-replies', 'lagging-nodes'], { hasPages: true }, CLIENTS);
+/** The pages meet on one node, where their equal queries can share runs. */
+const withViewers = withService(
+  [],
+  { hasPages: true },
+  { ...CLIENTS, durable: 1, clients: 5, credential: 'ticket' },
+);
 const withMails = withService(['slow-claim'], { hasMails: true }, { tuning: 'default' });
 const withDamage = withService(['unreadable-chunk'], { isPaged: true });
 
@@ -209,6 +215,12 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: 'Live queries do not run again when a snapshot replaces the state',
       seed: 38,
       marks: { 'install-marks-all': 'undefined' },
+    },
+  }),
+  ...bugsFor(withViewers, /^callers-are-verified.*a result for/, {
+    'personal-result-is-shared': {
+      what: 'Equal live queries share a run although its handler has read the caller',
+      marks: { 'shareable-run': 'true' },
     },
   }),
   ...bugsFor(withPages, /^pages-agree.*never one state/, {

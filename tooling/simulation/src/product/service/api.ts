@@ -23,3 +23,9 @@ export function identityOf({ shape }: Cluster, app: App) {
   if (isMember) return { caller: id, options: { caller: id } };
   return { caller: shape.credential === 'ticket' ? JSON.stringify(['', host.name]) : null, options: {} };
 }
+
+/** Checks the caller in a result of the query `select`. Only a personal result of the service has one. */
+export function checkCaller(cluster: Cluster, app: App, caller: string | null | undefined): void {
+  if (caller !== undefined && caller !== identityOf(cluster, app).caller)
+    cluster.world.fail('callers-are-verified', `${app.id} has received a result for ${caller}`);
+}

@@ -163,6 +163,14 @@ function select(state: ReadonlyState, { map, key, range }: Selection): string {
 }
 
 /**
+ * The query `select` reads its caller for about half of its results. So equal live queries may share a run in
+ * one state, and must not in the next.
+ */
+function isPersonal(text: string): boolean {
+  return new SimRandom(text).chance(0.5);
+}
+
+/**
  * Implements `change` before the switch. Every replica runs it, so it is deterministic, never throws, and is
  * never edited.
  */
@@ -279,10 +287,10 @@ export function createService({ edition, version, cards, sendMail }: Code, obser
       ...ofCards.queries,
       select: {
         schema: anyInput<Selection>(),
-        run: (state, selection, { caller }) => ({
-          caller,
-          text: guarded(() => select(state, selection)),
-        }),
+        run(state, selection, context) {
+          const text = guarded(() => select(state, selection));
+          return { caller: isPersonal(text) ? context.caller : undefined, text };
+        },
       },
       delivered: ({ probes }) => probes.get('delivered'),
       probes: { schema: anyInput<string>(), run: listProbes },

@@ -4,7 +4,7 @@ import type { TestClient } from 'smalti/internal';
 import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
-import { apiOf, identityOf } from './api.ts';
+import { apiOf, checkCaller, identityOf } from './api.ts';
 import { RECORD_KEYS, type Selection } from './definition.ts';
 import type { Deployment } from './deployment.ts';
 import type { Ledger } from './ledger.ts';
@@ -23,7 +23,7 @@ const PAGE_KINDS = [
 /** Every run of a handler replaces this key with its own value. */
 const LAST: Selection = { map: 'recent', key: 'last' };
 
-type SelectStore = LiveStore<{ readonly text: string }>;
+type SelectStore = LiveStore<{ readonly caller?: string | null; readonly text: string }>;
 
 interface OpenStore {
   readonly selection: Selection;
@@ -253,6 +253,8 @@ class Page {
 
   #checkView(): void {
     const { world } = this.#cluster;
+    for (const { store } of this.#stores)
+      checkCaller(this.#cluster, this.#app, store.getSnapshot().data?.caller);
     const revision = this.#findRevision(this.#revision);
     if (revision === null) world.fail('pages-agree', `${this.#describe()}, which was never one state`);
     else if (revision > this.#revision) {

@@ -2,7 +2,7 @@ import type { SmaltiClient } from 'smalti';
 import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import { MAX_RECOVERY_MS } from '../world.ts';
-import { apiOf, identityOf } from './api.ts';
+import { apiOf, checkCaller, identityOf } from './api.ts';
 import { RECORD_KEYS, type Selection } from './definition.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -52,7 +52,7 @@ export class Readers {
     if (first === undefined) return await this.query(app, 'strong', selection);
     const { options } = identityOf(this.#cluster, app);
     const { caller, text } = await apiOf(app).queries.select(selection, { ...options, consistency });
-    this.#checkCaller(app, caller);
+    checkCaller(this.#cluster, app, caller);
     world.count(`service ${consistency} query`);
     const revision = this.#ledger.findRevision(selection, text, first);
     if (revision !== null) this.#seen.set(app, revision);
@@ -138,7 +138,7 @@ export class Readers {
           'live-queries-follow',
           `${describe(reader)}, which goes back in time or was never committed`,
         );
-      this.#checkCaller(app, caller);
+      checkCaller(this.#cluster, app, caller);
       this.#checkFreshness(reader);
       world.count(`service live result on a ${app.isMember ? 'member' : 'client'}`);
       if (app.random.chance(0.05)) return;
@@ -164,12 +164,6 @@ export class Readers {
 
   #predates({ selection, text }: LiveReader, revision: number): boolean {
     return text === null || this.#ledger.findRevision(selection, text, revision) === null;
-  }
-
-  #checkCaller(app: App, caller: string | null | undefined): void {
-    // Only the query of the machine from `defineMachine` returns no caller.
-    if (caller !== undefined && caller !== identityOf(this.#cluster, app).caller)
-      this.#cluster.world.fail('callers-are-verified', `a query of ${app.id} ran as ${caller}`);
   }
 }
 

@@ -228,7 +228,7 @@ function observeLiveResults(replica: Replica): ReadonlyMap<unknown, LiveResult> 
     // The writes between a pinned state and the run mark nothing.
     result.last = asker?.state ? null : run;
     const record: typeof done = (outcome, ms) => {
-      if ('result' in outcome) run.answer = outcome.result as string;
+      if ('bytes' in outcome) run.answer = outcome.decode() as string;
       done(outcome, ms);
     };
     ask(query, record, asker);
