@@ -27,9 +27,9 @@ export interface SliceLimits {
 const warnedLoggers = new WeakSet<object>();
 
 /**
- * Enforces the time limits while a service's handlers run. Starting the watchdog, which terminates endless
- * code, is expensive, so several calls run under it one after another: that is one *time slice*. This class
- * measures the slice and the call that is running in it.
+ * Enforces the time limits while a service's handlers run. A use of the watchdog, which terminates endless
+ * code, costs more than a small call, so several calls run under it one after another: that is one *time
+ * slice*. This class measures the slice and the call that is running in it.
  */
 export class HandlerSlice<Call> {
   /**

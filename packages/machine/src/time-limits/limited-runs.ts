@@ -62,7 +62,7 @@ interface Suspect {
 
 /**
  * Runs the user's code within the time limit. The calls of a time slice share one use of the watchdog, which
- * costs about 250 µs.
+ * costs more than a small call.
  */
 export class LimitedRuns {
   readonly host: ServiceHost;

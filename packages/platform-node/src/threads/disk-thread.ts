@@ -8,8 +8,8 @@ import * as fs from 'node:fs';
 import { devNull } from 'node:os';
 import type { MessagePort, Worker } from 'node:worker_threads';
 import { AsyncScope, inModuleScope } from '../module-scope.ts';
-import { readUnusedBytes } from '../process-settings.ts';
 import { clearInterval, setImmediate, setInterval, type Timeout } from '../real-timers.ts';
+import { startThread } from './start-thread.ts';
 import { type CallArguments, type CallName, type CallResult, callInPool, type Done } from './system-calls.ts';
 import {
   CALL_COUNT,
@@ -22,13 +22,6 @@ import {
 const START_SAMPLE_MS = 1_000;
 /** Samples are counted instead of time, so that a pause of the process does not look like a failed start. */
 const MAX_START_SAMPLES = 10;
-/** V8 would otherwise reserve up to 512 MiB of address space for the thread's code. */
-const CODE_RANGE_MIB = 16;
-/** The most that a thread maps under each limit. It takes about 400 MiB of addresses and 75 MiB of data. */
-const THREAD_MIB_BY_LIMIT = [
-  ['address space', 512],
-  ['data size', 128],
-] as const;
 
 /** Counts the threads that may not have mapped their memory yet. */
 let startingCount = 0;
@@ -74,7 +67,6 @@ export class DiskThread {
   constructor() {
     startingCount += 1;
     try {
-      checkMemoryLimits();
       inModuleScope(() => this.#start());
     } catch (error) {
       this.#failStart(error as Error);
@@ -144,23 +136,13 @@ export class DiskThread {
   }
 
   #start(): void {
-    // Bundlers treat the first argument of an imported `Worker` as a file name.
-    const threads = process.getBuiltinModule('node:worker_threads');
-    const { port1, port2: replies } = new threads.MessageChannel();
-    const worker = new threads.Worker(THREAD_PROGRAM, {
-      eval: true,
+    const { port1, port2: replies } = new (process.getBuiltinModule('node:worker_threads').MessageChannel)();
+    const options = {
       name: 'smalti disk',
       workerData: { ...this.#memory, replies },
       transferList: [replies],
-      // The application's preloaded modules must not run again, and its output streams get no further
-      // listeners.
-      execArgv: [],
-      env: {},
-      stdout: true,
-      stderr: true,
-      trackUnmanagedFds: false,
-      resourceLimits: { maxYoungGenerationSizeMb: 2, codeRangeSizeMb: CODE_RANGE_MIB },
-    });
+    };
+    const worker = startThread(THREAD_PROGRAM, options, startingCount);
     this.#worker = worker;
     let cause: Error | undefined;
     const onError = (error: Error): void => {
@@ -286,18 +268,6 @@ export function canUseThreads(): boolean {
     process.versions.deno === undefined &&
     'SharedArrayBuffer' in globalThis
   );
-}
-
-/**
- * V8 aborts the process if a thread cannot map its memory. The amount of one more thread is left to the
- * application.
- */
-function checkMemoryLimits(): void {
-  for (const [limit, threadMiB] of THREAD_MIB_BY_LIMIT) {
-    const unusedMiB = Math.floor(readUnusedBytes(limit) / 2 ** 20);
-    if (unusedMiB < (startingCount + 1) * threadMiB)
-      throw new Error(`the limit on the ${limit} leaves only ${unusedMiB} MiB`);
-  }
 }
 
 /**

@@ -1,25 +1,66 @@
 /*
- * This file runs synchronous work, and terminates the work at a time limit. It normally uses a timeout of
+ * This file runs synchronous work, and terminates the work at a time limit. The main thread of Node.js has a
+ * guard for that, once it has had enough runs to repay its start. Every other run uses a timeout of
  * `node:vm`. That timeout needs file descriptors, so the inspector's timeout takes over while descriptors are
  * scarce. Each `run` function returns false if it has terminated the work.
  */
-import type { Session } from 'node:inspector';
-import { createContext, runInThisContext, Script } from 'node:vm';
+import { createContext, Script } from 'node:vm';
+import { isMainThread } from 'node:worker_threads';
+import { nextTick } from '../real-timers.ts';
 import { areDescriptorsScarce, withSpareDescriptors } from './descriptors.ts';
+import { evaluateWithTimeout } from './evaluate.ts';
+import { Guard } from './guard.ts';
+
+/** The timeouts of this many runs cost about as much as starting a guard, so a short program starts none. */
+const MIN_RUNS_FOR_GUARD = 100;
+
+/**
+ * A guard reaches a `Worker` only through the main thread, which a native call may block. Bun and Deno lack
+ * that route.
+ */
+const MAY_HAVE_GUARD =
+  isMainThread && process.versions.bun === undefined && process.versions.deno === undefined;
 
 const script = new Script('work()');
-/** The inspector finds the work under this symbol, on the global object of the main context. */
-const WORK_KEY = 'smalti.watchedWork';
 
 let context: { work?: (() => void) | null } | undefined;
-let inspector: { readonly session: Session; readonly mainGlobal: object } | undefined;
+let guard: Guard | null = null;
+let unguardedRunCount = 0;
+/** Each failure of a guard doubles the number of runs before the next attempt. */
+let failedGuardCount = 0;
+let isRunning = false;
 
 /** Runs `work` for at most `ms`, a whole number. It also works at the limit of open files. */
 export function runWithTimeout(ms: number, work: () => void): boolean {
   // Spare descriptors are the last resort, because another thread can take them as soon as they are closed.
   if (!process.features?.inspector || process.permission?.has('inspector') === false)
     return withSpareDescriptors(() => runInVm(ms, work));
-  return areDescriptorsScarce() ? runInInspector(ms, work) : runInVm(ms, work);
+  // The termination of the outer run would leave a guard timing the inner one.
+  if (isRunning || !MAY_HAVE_GUARD) return runUnguarded(ms, work);
+  if (guard === null && ++unguardedRunCount === MIN_RUNS_FOR_GUARD * 2 ** failedGuardCount)
+    nextTick(() => void keepGuard());
+  isRunning = true;
+  try {
+    return guard?.run(ms, work) ?? runUnguarded(ms, work);
+  } finally {
+    isRunning = false;
+  }
+}
+
+/** Starts a guard, and forgets it when it has ended. */
+async function keepGuard(): Promise<void> {
+  try {
+    if (!areDescriptorsScarce()) guard = new Guard();
+  } catch {
+    // A limit or the permission model forbids another thread.
+  }
+  if (!(await guard?.ended)) failedGuardCount += 1;
+  guard = null;
+  unguardedRunCount = 0;
+}
+
+function runUnguarded(ms: number, work: () => void): boolean {
+  return areDescriptorsScarce() ? evaluateWithTimeout(ms, work) : runInVm(ms, work);
 }
 
 /** Node.js starts a thread with an event loop for each timeout, and aborts the process if it cannot. */
@@ -35,38 +76,4 @@ function runInVm(ms: number, work: () => void): boolean {
   } finally {
     context.work = null;
   }
-}
-
-/**
- * A session within the process opens no port and no descriptor, and answers synchronously. Its timeout can be
- * late, because it shares V8's background threads with the compiler and the garbage collector.
- */
-export function runInInspector(ms: number, work: () => void): boolean {
-  inspector ??= connectInspector();
-  const { session, mainGlobal } = inspector;
-  const run: { isFinished?: true; thrown?: { readonly error: unknown }; failure?: Error | null } = {};
-  Reflect.set(mainGlobal, Symbol.for(WORK_KEY), () => {
-    try {
-      work();
-      run.isFinished = true;
-    } catch (error) {
-      run.thrown = { error };
-    }
-  });
-  const expression = `globalThis[Symbol.for('${WORK_KEY}')]()`;
-  session.post('Runtime.evaluate', { expression, timeout: ms }, (error) => {
-    run.failure = error;
-  });
-  Reflect.set(mainGlobal, Symbol.for(WORK_KEY), null);
-  if (run.thrown) throw run.thrown.error;
-  if (run.isFinished) return true;
-  if (run.failure?.message.includes('terminated')) return false;
-  throw new Error('the inspector could not run a handler within its time limit', { cause: run.failure });
-}
-
-function connectInspector(): NonNullable<typeof inspector> {
-  const session = new (process.getBuiltinModule('node:inspector').Session)();
-  session.connect();
-  // Under Jest, this module has another global object.
-  return { session, mainGlobal: runInThisContext('globalThis') };
 }

@@ -12,7 +12,8 @@ export function installInto(project: string): void {
     cpSync(join(root, name), join(project, 'node_modules/smalti', name), { recursive: true });
   }
   cpSync(join(import.meta.dirname, '../../programs/app.js'), join(project, 'app.mjs'));
-  cpSync(join(import.meta.dirname, '../../programs/disk-calls.cjs'), join(project, 'disk-calls.cjs'));
+  for (const name of ['disk-calls.cjs', 'endless-handlers.cjs'])
+    cpSync(join(import.meta.dirname, '../../programs', name), join(project, name));
 }
 
 /**

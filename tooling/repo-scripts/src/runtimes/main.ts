@@ -16,10 +16,12 @@ import { root } from '../turbo.ts';
 import { installInto } from './bundles.ts';
 import { tryNextJs } from './next-js.ts';
 import { tryPeers } from './peers.ts';
-import { isTemporary, node, project, run, words, write } from './project.ts';
+import { isTemporary, JEST, node, project, run, VITEST, words, write } from './project.ts';
 import { tryNextJsRecipe, tryPm2Recipe } from './recipes.ts';
+import { TIME_LIMIT_CASES } from './time-limits.ts';
 
 const TOOLS = [
+  '@sentry/node@11.31.0',
   'bun@1.5.0',
   'deno@2.9.10',
   'jest@30.5.2',
@@ -56,8 +58,6 @@ const IMPORTS =
 const VITEST_IMPORTS = `import { test, vi } from 'vitest'; ${IMPORTS}`;
 const REQUIRES =
   "const { openSmalti } = require('smalti'); const { testCluster } = require('smalti/testing'); const findDiskCalls = require('./disk-calls.cjs');";
-const JEST = ['node_modules/jest/bin/jest.js', '--testTimeout=60000'];
-const VITEST = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000'];
 
 /**
  * Returns a test file in which real members work under fake timers that nobody advances. `runner` names the
@@ -147,16 +147,17 @@ const CASES: Readonly<Record<string, () => unknown>> = {
     run(node, [...VITEST, write('vite.test.mjs', testFileSource(VITEST_IMPORTS, 'vi.useFakeTimers()'))]),
   'vitest, a member under fake timers': () =>
     run(node, [...VITEST, write('vite-timers.test.mjs', fakeTimersSource(VITEST_IMPORTS, 'vi'))]),
-  'next build, disk threads': () => tryNextJs('start'),
-  'next dev, disk threads': () => tryNextJs('dev'),
-  'next webpack, disk threads': () => tryNextJs('start', '--webpack'),
+  'next build, disk threads and endless handlers': () => tryNextJs('start'),
+  'next dev, disk threads and endless handlers': () => tryNextJs('dev'),
+  'next webpack, disk threads and endless handlers': () => tryNextJs('start', '--webpack'),
   'next standalone recipe': () => tryNextJsRecipe(),
   'next standalone recipe, webpack': () => tryNextJsRecipe('--webpack'),
   'pm2 recipe': tryPm2Recipe,
+  ...TIME_LIMIT_CASES,
 };
 
 try {
-  if (!TOOLS.every((tool) => existsSync(join(project, 'node_modules', tool.replace(/@.*/, ''))))) {
+  if (!TOOLS.every((tool) => existsSync(join(project, 'node_modules', tool.replace(/@[^@]*$/, ''))))) {
     write('package.json', '{}');
     run('npm', ['install', '--no-audit', '--no-fund', ...TOOLS]);
   }

@@ -17,11 +17,13 @@ export const NEXT_JS_BIN = join(project, 'node_modules/next/dist/bin/next');
 function writeRoute(version: string, listen: string): void {
   write(
     'app/count/route.js',
-    `import { openSmalti, sharedSmalti } from 'smalti';
+    `import { defineService, openSmalti, sharedSmalti } from 'smalti';
 import findDiskCalls from '../../disk-calls.cjs';
+import stopEndlessHandlers from '../../endless-handlers.cjs';
 export const dynamic = 'force-dynamic';
 export async function GET() {
   if ((await (globalThis.diskCalls ??= findDiskCalls(openSmalti))) !== 'threads') throw new Error('disk calls use the pool');
+  if ((await (globalThis.stoppedBy ??= stopEndlessHandlers({ defineService, openSmalti }))) !== 'guard') throw new Error('no guard has stopped the handler');
   const smalti = await sharedSmalti({ data: './data-next', listen: '${listen}', key: 'the key of a test of Next.js', http: '127.0.0.1:0' });
   const page = await fetch('http://' + smalti.servers.http + '/page/page.css');
   return new Response('${version} ' + page.status + ' ' + (await smalti.cell('count').increment(1)).value);

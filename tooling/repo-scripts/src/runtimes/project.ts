@@ -17,6 +17,8 @@ export const words = positionals;
 export const isTemporary = values.project === undefined;
 export const project = resolve(values.project ?? mkdtempSync(join(tmpdir(), 'smalti-runtimes-')));
 export const node = process.execPath;
+export const JEST = ['node_modules/jest/bin/jest.js', '--testTimeout=60000'];
+export const VITEST = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000'];
 /** These variables keep the tools off the network, and away from the user's own pm2 daemon. */
 export const env = {
   ...process.env,
