@@ -6,19 +6,21 @@ module.exports = async function findDiskCalls(openSmalti) {
   const threads = process.getBuiltinModule('node:worker_threads');
   const { Worker } = threads;
   const writeCount = 20;
-  let replyCount = 0;
+  // The first of a disk thread's shared signals counts its calls.
+  const signals = [];
+  const countCalls = () => signals.reduce((sum, each) => sum + each[0], 0);
   threads.Worker = class extends Worker {
-    constructor(...args) {
-      super(...args);
-      this.on('message', () => replyCount++);
+    constructor(program, options) {
+      super(program, options);
+      if (options?.name === 'smalti disk') signals.push(options.workerData.signals);
     }
   };
   const data = process.getBuiltinModule('node:fs').mkdtempSync('data-');
   const smalti = await openSmalti({ data });
   threads.Worker = Worker;
-  replyCount = 0;
+  const earlierCalls = countCalls();
   for (let i = 0; i < writeCount; i++) await smalti.cell('count').increment(1);
-  const place = replyCount >= writeCount ? 'threads' : 'pool';
+  const place = countCalls() - earlierCalls >= writeCount ? 'threads' : 'pool';
   await smalti.group.checkpoints.take();
   await smalti.close();
 

@@ -87,7 +87,7 @@ const BY_TOOL: Readonly<Record<string, () => unknown>> = {
     tryTest('guard', ['--test'], 'endless-node.mjs', `import { test } from 'node:test'; ${IMPORTS}`),
   jest: () =>
     assert.doesNotMatch(
-      tryTest('guard', [...JEST, '--detectOpenHandles'], 'endless-jest.test.js', REQUIRES),
+      tryTest('guard', [...JEST, '--detectOpenHandles'], 'endless-handlers.test.js', REQUIRES),
       /open handle/,
     ),
   vitest: () => tryVitest('guard', 'forks'),
