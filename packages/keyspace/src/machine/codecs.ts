@@ -40,15 +40,16 @@ export const kvCommands: Codec<KvCommand> = {
     const isMarked = holdsScript(command);
     const limits = command.limits === undefined ? null : limitsToTuple(command.limits);
     const headBytes = (isMarked ? 1 : 0) + (limits === null ? 0 : 1 + limitFields.bytes(limits));
-    if (command.op === 'transaction') command.steps.forEach(checkStep);
+    const stepBytes = command.op === 'transaction' ? command.steps.map(measureStep) : [];
     const length =
-      headBytes + (command.op === 'transaction' ? transactionBytes(command) : operationBytes(command));
+      headBytes +
+      (command.op === 'transaction' ? transactionBytes(command, stepBytes) : operationBytes(command));
     const withHeadroom = length < MIN_HEADROOM_COMMAND_BYTES ? null : allocateWithHeadroom(length);
     const writer = new Latin1Writer(withHeadroom ?? length);
     if (isMarked) writer.u8(UNPREPARED_OPCODE);
     if (limits !== null) limitFields.write(writer.u8(LIMITS_OPCODE), limits);
     if (command.op !== 'transaction') writeOperation(writer, command);
-    else writeTransaction(writer, command.whole ? ATOMIC_OPCODE : TRANSACTION_OPCODE, command);
+    else writeTransaction(writer, command.whole ? ATOMIC_OPCODE : TRANSACTION_OPCODE, command, stepBytes);
     return withHeadroom ?? writer.finish();
   },
 
@@ -113,8 +114,9 @@ export const kvQueries: Codec<KvQuery> = {
   },
 };
 
-function checkStep(step: KvStep): void {
+function measureStep(step: KvStep): number {
   if (!isStep(step.op)) throw new RangeError(`${step.op} is not allowed in a transaction`);
+  return operationBytes(step);
 }
 
 /** Reads a length-prefixed step. A transaction is not in the operation table, so transactions cannot nest. */

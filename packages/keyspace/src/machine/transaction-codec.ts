@@ -17,7 +17,7 @@ import {
   type Latin1Writer,
   varintBytes,
 } from '../storage/values/latin1-bytes.ts';
-import { operationBytes, writeOperation } from './operations.ts';
+import { writeOperation } from './operations.ts';
 import type { KvCondition, KvStep, KvTransaction } from './types.ts';
 
 /*
@@ -41,15 +41,12 @@ const ConditionKind = Object.freeze({
 });
 
 /**
- * Returns the length of the encoded transaction.
+ * Returns the length of the encoded transaction, given that of each step.
  * @throws RangeError if a value cannot be encoded.
  */
-export function transactionBytes({ conditions, steps }: KvTransaction): number {
+export function transactionBytes({ conditions }: KvTransaction, stepBytes: readonly number[]): number {
   let length = 1 + varintBytes(conditions.length);
-  for (const step of steps) {
-    const stepBytes = operationBytes(step);
-    length += varintBytes(stepBytes) + stepBytes;
-  }
+  for (const each of stepBytes) length += varintBytes(each) + each;
   for (const each of conditions) length += conditionBytes(each);
   return length;
 }
@@ -59,10 +56,12 @@ export function writeTransaction(
   writer: Latin1Writer,
   opcode: number,
   { conditions, steps }: KvTransaction,
+  stepBytes: readonly number[],
 ): void {
   writer.u8(opcode).varint(conditions.length);
   for (const each of conditions) writeCondition(writer, each);
-  for (const step of steps) writer.prefixed(step, writeOperation);
+  for (let i = 0; i < steps.length; i++)
+    writeOperation(writer.varint(stepBytes[i] as number), steps[i] as KvStep);
 }
 
 /** @param readStep reads one length-prefixed step. */
