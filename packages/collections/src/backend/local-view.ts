@@ -101,7 +101,7 @@ class LocalView implements StateView {
     const changed = new Notifier();
     let observer: Observer | null = client.observers.add(query, () => changed.notify());
     return {
-      current: () => observer?.placeholder ?? client.peek(query),
+      current: () => observer?.placeholder() ?? client.peek(query),
       changed: changed.listen,
       demand: (jobs) => observer?.demand?.(jobs),
       close() {

@@ -59,11 +59,8 @@ export class LockLine {
       this.#readFirst();
     }
     this.#call();
-    const isCalled = (): boolean => this.#called.has(waiter);
     return {
-      get placeholder() {
-        return isCalled() ? null : FULL;
-      },
+      placeholder: () => (this.#called.has(waiter) ? null : FULL),
       close: () => this.#leave(waiter),
     };
   }

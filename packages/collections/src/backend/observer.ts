@@ -23,10 +23,10 @@ export interface ObserverDeps {
 /** The node's side of an `Observation`. It must be closed. */
 export interface Observer {
   /**
-   * While it is not the observer's turn, this result replaces that of its query, and means that there is
-   * nothing to get. Otherwise it is null.
+   * Returns null in the observer's turn. At other times it returns a result that replaces that of the query,
+   * and means that there is nothing to get.
    */
-  readonly placeholder: KvResult | null;
+  placeholder(): KvResult | null;
   /** This has an effect only for the observer of a queue: see `Observation.demand`. */
   demand?(jobs: number): void;
   close(): void;

@@ -75,7 +75,7 @@ export class Observers {
       const create = () => new ResultLine(this.#deps.machine.systemChanges, observedKeys(query));
       return this.#join(this.#resultLines, query, create, (line) => line.join(query.ids, wake));
     }
-    return { placeholder: null, close: this.#follow(query, wake) };
+    return { placeholder: () => null, close: this.#follow(query, wake) };
   }
 
   /** The observer joins the queue's line with its first demand, which clients of release 0.8.0 never send. */
@@ -84,9 +84,7 @@ export class Observers {
     const unfollow = this.#follow(query, wake);
     const create = () => new WorkerLine(this.#deps, query.name);
     return {
-      get placeholder() {
-        return worker?.placeholder ?? null;
-      },
+      placeholder: () => worker?.placeholder() ?? null,
       demand: (jobs) => {
         if (worker === null) {
           worker = this.#join(this.#workerLines, query, create, (line) => line.join(wake));
@@ -113,10 +111,7 @@ export class Observers {
     entry.size++;
     const observer = join(line);
     return {
-      get placeholder() {
-        return observer.placeholder;
-      },
-      demand: (jobs) => observer.demand?.(jobs),
+      ...observer,
       close() {
         observer.close();
         if (--entry.size > 0) return;

@@ -21,7 +21,7 @@ export class ResultLine {
     const all = this.#wakesById;
     for (const id of ids) all.set(id, (all.get(id) ?? new Set<() => void>()).add(wake));
     return {
-      placeholder: null,
+      placeholder: () => null,
       close() {
         for (const id of ids) if (all.get(id)?.delete(wake) && all.get(id)?.size === 0) all.delete(id);
       },

@@ -105,7 +105,8 @@ export class WorkerLine {
   #hasBacklog = false;
   /** All workers see the state while a suspect waits, because all must pause for it. */
   #hasSuspects = false;
-  #isUpdateDue = false;
+  /** True while the line has not read the queue, or must match a changed demand with the ready jobs. */
+  #isUpdateDue = true;
   #timer: { readonly at: number; readonly handle: Timer } | null = null;
 
   constructor(deps: ObserverDeps, name: string) {
@@ -118,9 +119,7 @@ export class WorkerLine {
     const worker: Worker = { wake, demand: 0, capacity: 0, call: null, seesState: false };
     this.#workers.add(worker);
     return {
-      get placeholder() {
-        return worker.seesState ? null : OK;
-      },
+      placeholder: () => (worker.seesState ? null : OK),
       demand: (jobs) => this.#setDemand(worker, jobs),
       close: () => {
         this.#workers.delete(worker);
@@ -249,7 +248,7 @@ export class WorkerLine {
    * @param moved a worker whose view of the state may have to change.
    */
   #updateSoon(moved?: Worker): void {
-    this.#isUpdateDue = true;
+    this.#isUpdateDue ||= this.#round !== null;
     void Promise.resolve().then(() => {
       if (this.#workers.size === 0) return;
       if (this.#isUpdateDue) this.changed();

@@ -27,7 +27,7 @@ function setUp() {
       return observer;
     },
     /** Returns the numbers of the observers that see the state. */
-    called: () => all.flatMap(({ placeholder }, number) => (placeholder === null ? [number] : [])),
+    called: () => all.flatMap(({ placeholder }, number) => (placeholder() === null ? [number] : [])),
     async apply(...commands: KvCommand[]): Promise<void> {
       await sim.runFor(1);
       woken.clear();
@@ -89,7 +89,7 @@ describe('the workers of a queue', () => {
     await apply(put(1));
     all[2]?.close();
     await sim.runFor(1);
-    expect([all[0]?.placeholder, all[1]?.placeholder]).toEqual([OK, null]);
+    expect([all[0]?.placeholder(), all[1]?.placeholder()]).toEqual([OK, null]);
   });
 
   it('are called last while they run a job, and first once it has ended', async () => {

@@ -246,7 +246,7 @@ export class ClientViews {
           if (!isDue || this.#outbox.isCongested) return false;
           isDue = false;
           this.checkWork(query);
-          const result = encodeKvResult(observer.placeholder ?? this.#query(query));
+          const result = encodeKvResult(observer.placeholder() ?? this.#query(query));
           this.#outbox.send({ id, answer: { results: [result] } }, result.length);
           return false;
         },

@@ -21,7 +21,7 @@ const IDS_PER_QUERY = 1_000;
  * A process that awaits up to this many jobs observes those jobs. Any other observes the whole queue, because
  * it would have to replace its observation too often.
  */
-const MAX_OBSERVED_IDS = 16;
+const MAX_OBSERVED_IDS = 4;
 /**
  * Every observed change makes this process look up all awaited jobs. To limit the load, the process then
  * pauses. The pause in milliseconds is the number of jobs divided by this constant.
@@ -103,6 +103,8 @@ export class ResultWaiters {
     this.#isFollowing = true;
     const unlisten = abortEvent(client.ended)(() => this.#markStale());
     try {
+      // The calls that begin together share the first observation and lookup.
+      await Promise.resolve();
       while (this.#waiters.size > 0) {
         const observed = this.#observe().current();
         this.#isStale = false;
