@@ -1,12 +1,14 @@
 /** The `pnpm bench` command: see docs/reference/benchmarks.md. */
 import { writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { type Figures, formatRanking, formatSection, listFigures } from './breadth/report.ts';
+import { breadthRows } from './breadth/rows.ts';
 import { formatCostTable, meterCosts } from './costs/meter.ts';
 import { type BenchOptions, readOptions, selectSystems, UsageExit } from './options.ts';
 import { describeMachine, hasNoDisk } from './report/machine.ts';
 import { mergeResults, PUBLISHED_ROWS, type PublishedResult } from './report/page.ts';
 import { readPublishedResults, renderFiles } from './report/publish.ts';
-import { describeLeftOut, listCaveats } from './report/result.ts';
+import { describeLeftOut, listCaveats, type Result } from './report/result.ts';
 import { formatTextTable } from './report/table.ts';
 import { allRows } from './rows/index.ts';
 import { type Build, FULL, type Row, TINY } from './rows/row.ts';
@@ -16,6 +18,7 @@ import { ROOT } from './systems/smalti.ts';
 
 const THIS_BUILD: Build = { name: 'smalti', about: '', root: ROOT };
 const ROW_NAMES = allRows([THIS_BUILD]).map(({ name }) => name);
+const RANKED_OPERATIONS = 20;
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
@@ -77,8 +80,8 @@ function writeFiguresToPage({ name, contenders }: Row, measured: PublishedResult
   }
 }
 
-async function run(options: BenchOptions): Promise<void> {
-  const rows = selectRows(options);
+/** Prints the machine and the caveats of a run, and returns the description of the machine. */
+function printConditions(options: BenchOptions, rows: readonly Row[]): string {
   const machine = describeMachine(new Date());
   print(machine);
   if (hasNoDisk())
@@ -90,17 +93,51 @@ async function run(options: BenchOptions): Promise<void> {
   for (const line of skipped) print(line);
   if (options.write && skipped.length > 0)
     throw new UsageExit(2, 'bench: --write needs every system of the rows that it replaces\n');
+  return machine;
+}
+
+function printFailure(text: string): void {
+  print(`  failed: ${text}`);
+  process.exitCode = 1;
+}
+
+async function measureAndPrint(
+  row: Row,
+  options: BenchOptions,
+  format: (result: Result) => string,
+): Promise<Result> {
+  const began = performance.now();
+  const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
+  progress('');
+  print(`\n${row.name}: ${row.title}\n${format(result)}`);
+  print(`  took ${Math.round((performance.now() - began) / 1_000)} s`);
+  for (const doubt of [...listCaveats(result), ...describeLeftOut(result)]) print(`  ${doubt}`);
+  for (const failure of failures) printFailure(failure);
+  return result;
+}
+
+async function run(options: BenchOptions): Promise<void> {
+  const rows = selectRows(options);
+  const machine = printConditions(options, rows);
   for (const row of rows) {
-    const began = performance.now();
-    const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
-    progress('');
-    print(`\n${row.name}: ${row.title}\n${formatTextTable(result)}`);
-    print(`  took ${Math.round((performance.now() - began) / 1_000)} s`);
-    for (const doubt of [...listCaveats(result), ...describeLeftOut(result)]) print(`  ${doubt}`);
-    for (const failure of failures) print(`  failed: ${failure}`);
-    if (failures.length > 0) process.exitCode = 1;
+    const result = await measureAndPrint(row, options, formatTextTable);
     if (options.write) writeFiguresToPage(row, { ...result, machine });
   }
+}
+
+async function runBreadth(options: BenchOptions, pattern: RegExp): Promise<void> {
+  const rows = breadthRows(listBuilds(options), pattern, printFailure);
+  if (rows.length === 0)
+    throw new UsageExit(2, `bench: no operation matches ${pattern}; see --breadth --list\n`);
+  if (options.list)
+    return print(rows.flatMap(({ name, lines }) => lines.map((line) => `${name}: ${line}`)).join('\n'));
+  printConditions(options, rows);
+  const figures: Figures[] = [];
+  for (const row of rows) {
+    const result = await measureAndPrint(row, options, (each) => formatSection(listFigures(row, each)));
+    figures.push(...listFigures(row, result));
+  }
+  print(`\nranking: weight × log2 of the ratio to the floor\n${formatRanking(figures, RANKED_OPERATIONS)}`);
 }
 
 async function printCosts(options: BenchOptions): Promise<void> {
@@ -122,7 +159,8 @@ process.once('SIGINT', () => process.exit(130));
 process.once('SIGTERM', () => process.exit(143));
 try {
   const options = readOptions(process.argv.slice(2), ROW_NAMES, PUBLISHED_ROWS);
-  if (options.list) printRows(selectRows(options));
+  if (options.breadth !== null) await runBreadth(options, options.breadth);
+  else if (options.list) printRows(selectRows(options));
   else if (options.costs) await printCosts(options);
   else await run(options);
 } catch (error) {

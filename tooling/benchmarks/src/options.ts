@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { Command, CommanderError, InvalidArgumentError } from 'commander';
+import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import type { Row } from './rows/row.ts';
 import { STEPS } from './scale/steps.ts';
 import { programOf } from './systems/smalti.ts';
@@ -17,6 +17,8 @@ export interface BenchOptions {
   readonly list: boolean;
   /** If true, the cost meter runs instead of the rows. */
   readonly costs: boolean;
+  /** If not null, the matching operations of the breadth benchmark run instead of the rows. */
+  readonly breadth: RegExp | null;
   /** Another checkout to compare with, or null. */
   readonly compare: string | null;
   readonly tiny: boolean;
@@ -74,6 +76,7 @@ export function readOptions(
       rounds,
       list = false,
       costs = false,
+      breadth = null,
       tiny = false,
       write = false,
     } = command.opts<ParsedFlags>();
@@ -83,10 +86,13 @@ export function readOptions(
     if (costs && (write || list || only !== null || systems !== null)) {
       command.error('error: --costs cannot be combined with --only, --systems, --list or --write');
     }
+    if (breadth !== null && (costs || write || only !== null || systems !== null)) {
+      command.error('error: --breadth cannot be combined with --only, --systems, --costs or --write');
+    }
     if (steps !== null && !only?.some((name) => name.startsWith('scale'))) {
       command.error('error: --steps needs a scale row, such as --only scale');
     }
-    return { only, steps, systems, compare, rounds, list, costs, tiny, write };
+    return { only, steps, systems, compare, rounds, list, costs, breadth, tiny, write };
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     throw new UsageExit(error.exitCode === 0 ? 0 : 2, output);
@@ -118,6 +124,14 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
       parseCheckout,
     )
     .option('--costs', 'instead of the rows, report the calls, bytes and CPU time of single commands')
+    .addOption(
+      new Option(
+        '--breadth [pattern]',
+        'instead of the rows, time the operations whose "section: name" matches, and rank them',
+      )
+        .preset('.')
+        .argParser(parsePattern),
+    )
     .option('--list', 'list all rows and their systems')
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
     .option(
@@ -153,6 +167,14 @@ export function selectSystems(rows: readonly Row[], systems: readonly string[]):
   return rows
     .map((row) => ({ ...row, contenders: row.contenders.filter(({ name }) => systems.includes(name)) }))
     .filter(({ contenders }) => contenders.length > 0);
+}
+
+function parsePattern(text: string): RegExp {
+  try {
+    return new RegExp(text);
+  } catch {
+    throw new InvalidArgumentError("it must be a regular expression, such as '^service: scan'");
+  }
 }
 
 function parseRounds(text: string): number {

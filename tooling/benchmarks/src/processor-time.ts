@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Linux reports CPU time to programs in hundredths of a second on every machine. */
@@ -16,6 +16,26 @@ const MAX_QUIET_WAIT_MS = 300_000;
  */
 export function processorTime(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + readTicks(pid), 0) * TICK_MS;
+}
+
+/**
+ * Returns the same time with a resolution of microseconds, but without the threads that have ended. The
+ * processes must be running.
+ */
+export function runningThreadsTime(pids: readonly number[]): number {
+  const threads = pids.flatMap((pid) =>
+    readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`),
+  );
+  return (
+    threads.reduce((sum, path) => sum + Number.parseInt(readFileSync(`${path}/schedstat`, 'latin1'), 10), 0) /
+    1e6
+  );
+}
+
+/** Returns the CPU time of this process's children that have exited, in core-milliseconds. */
+export function exitedChildrenTime(): number {
+  const [, , own = 0, system = 0] = parseTicks(readFileSync('/proc/self/stat', 'latin1'));
+  return (own + system) * TICK_MS;
 }
 
 /**

@@ -21,6 +21,7 @@ test('without arguments the default rows are measured in five rounds', () => {
     rounds: 5,
     list: false,
     costs: false,
+    breadth: null,
     compare: null,
     tiny: false,
     write: false,
@@ -48,6 +49,8 @@ test.each([
   [['--steps', 'put'], "'put' not found; use get, range"],
   [['--steps', 'get', '--only', 'set'], '--steps needs a scale row'],
   [['--costs', '--only', 'set'], '--costs cannot be combined'],
+  [['--breadth', '--write'], '--breadth cannot be combined'],
+  [['--breadth', '('], 'it must be a regular expression'],
   [['--fast'], "unknown option '--fast'"],
   [['set'], 'too many arguments'],
 ])('%j is refused with the valid values', (args, text) => {

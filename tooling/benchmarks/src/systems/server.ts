@@ -40,18 +40,25 @@ async function waitForServer(port: number, child: Child, directory: string | nul
 }
 
 /** Starts a single, unreplicated Redis that fsyncs each write before it replies. */
-export async function startRedis(): Promise<Server> {
+export async function startRedis(...flags: readonly string[]): Promise<Server> {
   const [port = 0] = await freePorts(1);
   const directory = makeScratch();
   const place = ['--bind', '127.0.0.1', '--port', String(port), '--dir', directory];
   const durable = ['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''];
-  return waitForServer(port, new Child('redis-server', [...place, ...durable]), directory);
+  return waitForServer(port, new Child('redis-server', [...place, ...durable, ...flags]), directory);
 }
 
 /** Starts a process that sends a fixed reply to each request of `requestBytes`. */
-export async function startBareServer(requestBytes: number, reply: Buffer): Promise<Server> {
+export function startBareServer(requestBytes: number, reply: Buffer): Promise<Server> {
+  return startServerProgram(
+    join(import.meta.dirname, 'bare-server.ts'),
+    String(requestBytes),
+    reply.toString('latin1'),
+  );
+}
+
+/** Starts a Node.js program that takes its port as the first argument. */
+export async function startServerProgram(program: string, ...args: readonly string[]): Promise<Server> {
   const [port = 0] = await freePorts(1);
-  const program = join(import.meta.dirname, 'bare-server.ts');
-  const args = [program, String(port), String(requestBytes), reply.toString('latin1')];
-  return waitForServer(port, new Child(process.execPath, args), null);
+  return waitForServer(port, new Child(process.execPath, [program, String(port), ...args]), null);
 }

@@ -52,7 +52,7 @@ interface Node extends Ports {
   child: Child;
 }
 
-const TOKEN = 'the-token-of-the-benchmark';
+export const ADMIN_TOKEN = 'the-token-of-the-benchmark';
 const WAIT_TIMEOUT_MS = 600_000;
 
 /** A reference cluster with one process per node, on loopback and disk. */
@@ -81,7 +81,7 @@ export class SmaltiMembers implements Members {
     const configFile = serviceModule === undefined ? 'config.json' : 'config.mjs';
     const files = {
       'group.key': 'k'.repeat(32),
-      token: TOKEN,
+      token: ADMIN_TOKEN,
       [configFile]: serviceModule ?? JSON.stringify(config),
     };
     const [key, token, configuration] = Object.entries(files).map(([name, content]) => {
@@ -190,7 +190,7 @@ export class SmaltiMembers implements Members {
     const { http } = this.#nodes[this.#leaderIndex] as Node;
     const taken = await fetch(`http://127.0.0.1:${http}/admin/checkpoint${query}`, {
       method: 'POST',
-      headers: { authorization: `Bearer ${TOKEN}` },
+      headers: { authorization: `Bearer ${ADMIN_TOKEN}` },
     });
     const text = await taken.text();
     if (!taken.ok) throw new Error(`no checkpoint is taken: ${text}`);
@@ -207,7 +207,7 @@ export class SmaltiMembers implements Members {
     await this.writeOneKey();
     // The response to a backup request starts once the checkpoint is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
-      headers: { authorization: `Bearer ${TOKEN}` },
+      headers: { authorization: `Bearer ${ADMIN_TOKEN}` },
     });
     if (!taken.ok) throw new Error(`no checkpoint is taken: ${await taken.text()}`);
     await taken.body?.cancel();
@@ -260,7 +260,7 @@ export class SmaltiMembers implements Members {
     await until('the new member is removed', async () => {
       const removed = await fetch(`http://127.0.0.1:${this.httpPort}/admin/members/${id}`, {
         method: 'DELETE',
-        headers: { authorization: `Bearer ${TOKEN}` },
+        headers: { authorization: `Bearer ${ADMIN_TOKEN}` },
       });
       await removed.text();
       return removed.ok;

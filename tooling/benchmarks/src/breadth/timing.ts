@@ -1,0 +1,59 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Step } from './section.ts';
+
+const MIN_WINDOWS = 3;
+const MAX_WINDOWS = 8;
+/** A step is still warming up while a window takes less than this share of the one before. */
+const WARMING_RATIO = 0.9;
+/** The steps between two readings of the meter double until they fill this share of a window. */
+const BATCH_SHARE = 1 / 8;
+
+export interface Timing {
+  /** Reads the CPU time of the processes that count, in microseconds. */
+  readonly readCpuUs: () => number;
+  /** The CPU time of one window. */
+  readonly windowUs: number;
+  readonly width: number;
+  readonly isCold: boolean;
+}
+
+/** Holds the last result, so that the compiler cannot remove a step. */
+export const kept: { result?: unknown } = {};
+
+/**
+ * Runs a step in windows until it stops getting faster. Returns its mean CPU microseconds in the last two.
+ */
+export async function timeStep(step: Step, { readCpuUs, windowUs, width, isCold }: Timing): Promise<number> {
+  let [runs, batch] = [0, width];
+
+  async function runUntil(end: number): Promise<void> {
+    while (runs < end) {
+      const result = step(runs++);
+      // An `await` would cost more than the fastest synchronous steps.
+      kept.result = result instanceof Promise ? await result : result;
+    }
+  }
+
+  async function timeWindow(): Promise<number> {
+    const [beganUs, firstRun] = [readCpuUs(), runs];
+    let usedUs = 0;
+    while (usedUs < windowUs) {
+      const [end, beforeUs] = [runs + batch, usedUs];
+      await Promise.all(Array.from({ length: width }, () => runUntil(end)));
+      await nextTurn();
+      usedUs = readCpuUs() - beganUs;
+      if (usedUs - beforeUs < windowUs * BATCH_SHARE) batch *= 2;
+    }
+    return usedUs / (runs - firstRun);
+  }
+
+  let [previous, last] = [0, await timeWindow()];
+  if (isCold) return last;
+  for (
+    let count = 1;
+    count < MAX_WINDOWS && (count < MIN_WINDOWS || last < WARMING_RATIO * previous);
+    count++
+  )
+    [previous, last] = [last, await timeWindow()];
+  return (previous + last) / 2;
+}
