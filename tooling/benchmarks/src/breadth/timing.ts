@@ -2,7 +2,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Step } from './section.ts';
 
 const MIN_WINDOWS = 3;
-const MAX_WINDOWS = 8;
+const MAX_WINDOWS = 16;
+/** V8 optimizes a long path only after thousands of runs, even if the first windows show little gain. */
+const MIN_WARM_RUNS = 6_000;
+/** A step that runs less often than this in a window spends its time in loops, which warm up at once. */
+const MIN_RUNS_PER_WINDOW = 100;
 /** A step is still warming up while a window takes less than this share of the one before. */
 const WARMING_RATIO = 0.9;
 /** The steps between two readings of the meter double until they fill this share of a window. */
@@ -49,11 +53,9 @@ export async function timeStep(step: Step, { readCpuUs, windowUs, width, isCold 
 
   let [previous, last] = [0, await timeWindow()];
   if (isCold) return last;
-  for (
-    let count = 1;
-    count < MAX_WINDOWS && (count < MIN_WINDOWS || last < WARMING_RATIO * previous);
-    count++
-  )
+  const isWarming = (): boolean =>
+    last < WARMING_RATIO * previous || (runs < MIN_WARM_RUNS && last * MIN_RUNS_PER_WINDOW < windowUs);
+  for (let count = 1; count < MIN_WINDOWS || (count < MAX_WINDOWS && isWarming()); count++)
     [previous, last] = [last, await timeWindow()];
   return (previous + last) / 2;
 }

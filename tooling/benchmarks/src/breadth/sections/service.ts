@@ -48,7 +48,7 @@ const RUSSIAN: Sample = {
 };
 
 const cityOf = (run: number): string => userOf(run).city;
-const parseRow = ({ key, value }: Record<string, SQLOutputValue>) => [key, JSON.parse(String(value ?? null))];
+const parseRow = ({ key, value }: Record<string, SQLOutputValue>) => [key, JSON.parse(String(value))];
 
 function storeUsers(map: 'plain' | 'indexed'): (context: Context) => Promise<void> {
   return ({ commands, saveInSql, size }) =>
@@ -69,6 +69,21 @@ function sql(
     start({ database, size }) {
       const statement = database.prepare(source);
       return (run) => statement.all(...parametersOf(run, size)).map(parseRow);
+    },
+  };
+}
+
+/** Sums a number over one column of all rows. */
+function sqlScan(column: string, numberOf: (value: unknown) => number): Floor<Context> {
+  return {
+    name: 'node:sqlite',
+    start({ database }) {
+      const statement = database.prepare(`select ${column} from users`);
+      return () => {
+        let sum = 0;
+        for (const row of statement.iterate()) sum += numberOf(row[column]);
+        return sum;
+      };
     },
   };
 }
@@ -171,7 +186,7 @@ export const SERVICE_SECTION = defineSection<Context>({
         ({ queries }) =>
         () =>
           queries.sumAges(undefined, LONG_CALL),
-      floor: sql('select value from users'),
+      floor: sqlScan('value', (value) => JSON.parse(String(value)).age),
     },
     {
       name: 'scan of 100,000 keys',
@@ -182,7 +197,7 @@ export const SERVICE_SECTION = defineSection<Context>({
         ({ queries }) =>
         () =>
           queries.countKeys(undefined, LONG_CALL),
-      floor: sql('select key from users'),
+      floor: sqlScan('key', (key) => String(key).length),
     },
     {
       name: 'query that returns 1,000 rows',
