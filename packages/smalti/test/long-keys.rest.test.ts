@@ -5,7 +5,7 @@ import { type Actions, runAdmin, runProgram, runRestore } from '@smalti/cli/inte
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { defineService, mapOf, openSmalti } from '../src/index.ts';
 
-const adminToken = 't'.repeat(32);
+const [adminToken, key] = ['t'.repeat(32), '6f1c0b7e94d2a85337e0c4b9a1f86d52'];
 const machine = defineService({
   name: 'example.com/links',
   state: { links: mapOf<{ id: number; url: string }>().index('byUrl', ['url']) },
@@ -13,14 +13,14 @@ const machine = defineService({
 });
 /** The row that ends the first page of 100 has a key and a field that no URL can hold. */
 const ROWS = Array.from({ length: 150 }, (_, id) => {
-  const key = `${1_000 + id}`.padEnd(id === 99 ? 70_000 : 0, 'ü');
-  return { map: 'links', key, value: { id, url: key } };
+  const url = `${1_000 + id}`.padEnd(id === 99 ? 70_000 : 0, 'ü');
+  return { map: 'links', key: url, value: { id, url } };
 });
 const IDS = ROWS.map(({ value }) => value.id);
 
 const folder = mkdtempSync(join(tmpdir(), 'smalti-long-keys-'));
-const data = join(folder, 'data');
-const open = () => openSmalti({ machine, data, adminToken, http: '127.0.0.1:0' });
+const [data, keyFile] = [join(folder, 'data'), join(folder, 'key')];
+const open = () => openSmalti({ machine, data, key, adminToken, http: '127.0.0.1:0' });
 let node: Awaited<ReturnType<typeof open>>;
 
 async function smalti(...args: string[]): Promise<string> {
@@ -47,12 +47,13 @@ async function listIds(...flags: string[]): Promise<{ ids: number[]; next: strin
 
 beforeAll(async () => {
   vi.stubEnv('SMALTI_TOKEN', adminToken);
-  const source = { cluster: '0'.repeat(32), group: '0'.repeat(64), index: 1, time: 1, leadMs: 0 };
+  const source = { cluster: '0'.repeat(32), group: '0'.repeat(64), index: 2, time: 1, leadMs: 0 };
   const header = { smalti: 'dump', format: 1, name: 'example.com/links', version: 1, ...source };
   const lines = [header, ...ROWS, { end: true, counts: { links: ROWS.length } }];
   const dump = join(folder, 'links.jsonl');
   writeFileSync(dump, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
-  await smalti('restore', dump, '--data', data);
+  writeFileSync(keyFile, key, { mode: 0o600 });
+  await smalti('restore', dump, '--data', data, '--key-file', keyFile);
   node = await open();
 });
 afterAll(async () => {
