@@ -251,7 +251,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   *values(range?: KeyRange, extra?: unknown): IterableIterator<unknown> {
-    for (const [, value] of this.#entriesInRange('values', range, extra)) yield decodeStored(value);
+    for (const entry of this.#entriesInRange('values', range, extra)) yield decodeStored(entry[1]);
   }
 
   *entries(range?: KeyRange, extra?: unknown): IterableIterator<[key: string, value: unknown]> {

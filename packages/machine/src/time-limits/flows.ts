@@ -269,6 +269,8 @@ export class Flows<Item> {
   }
 
   #busyLanes(): Lane<Item>[] {
+    // Each time slice asks several times, and usually no handler has been costly.
+    if (this.#handlers.size === 0) return [];
     return [...this.#handlers.values()]
       .flatMap(({ short, long }) => [short, long])
       .filter(({ flows }) => flows.size > 0);

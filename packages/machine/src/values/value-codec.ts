@@ -32,13 +32,14 @@ export const inputCodec: Codec<unknown> = codecWithDepth(MAX_INPUT_DEPTH);
 
 /** Encodes a value like {@link valueCodec}, and returns a view that the writer's next use overwrites. */
 export function encodeInto(writer: ByteWriter, value: unknown): Uint8Array {
-  const bytes = encodeToScratch(value, MAX_VALUE_DEPTH);
-  return writer.reset().raw(bytes).finish();
+  const { bytes, length } = encodeToScratch(value, MAX_VALUE_DEPTH);
+  return writer.reset().raw(bytes.subarray(0, length)).finish();
 }
 
 /** Encodes a value like {@link valueCodec}, as the binary string that a store holds. */
 export function encodeStored(value: unknown): string {
-  return fromCharCodes(encodeToScratch(value, MAX_VALUE_DEPTH));
+  const { bytes, length } = encodeToScratch(value, MAX_VALUE_DEPTH);
+  return fromCharCodes(bytes, 0, length);
 }
 
 /**
@@ -71,19 +72,22 @@ export function writeBytes(fill: (writer: ByteWriter) => unknown): Uint8Array {
   return writer.finish().slice();
 }
 
-/** Returns a view of the encoding, which the next call overwrites. */
-function encodeToScratch(value: unknown, maxDepth: number): Uint8Array {
+/** Returns a writer that holds the encoding until the next call. */
+function encodeToScratch(value: unknown, maxDepth: number): ValueWriter {
   const writer = idleValueWriter ?? new ValueWriter();
   // A getter may encode another value meanwhile.
   idleValueWriter = null;
-  const bytes = writer.encode(value, maxDepth);
-  if (writer.capacity <= MAX_REUSED_BYTES) idleValueWriter = writer;
-  return bytes;
+  writer.encode(value, maxDepth);
+  if (writer.bytes.length <= MAX_REUSED_BYTES) idleValueWriter = writer;
+  return writer;
 }
 
 function codecWithDepth(maxDepth: number): Codec<unknown> {
   return withoutCopies({
-    encode: (value) => encodeToScratch(value, maxDepth).slice(),
+    encode(value) {
+      const { bytes, length } = encodeToScratch(value, maxDepth);
+      return bytes.slice(0, length);
+    },
     decode: (bytes) => new ValueReader(bytes).wholeValue(maxDepth),
   });
 }

@@ -23,25 +23,55 @@ const utf8Decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 class CachedName {
   /** V8 must intern a new string before it can serve as a property key, and does so once for this one. */
   text = '';
+  /** The slot of the name that has last followed this one. Rows repeat their keys, so that saves the hash. */
+  next: CachedName = this;
+  /** The offset of this slot in {@link cachedNameBytes}. */
+  readonly #at: number;
+  #length = 0;
   #isInherited: boolean | null = null;
+
+  constructor(slot: number) {
+    this.#at = slot * MAX_CACHED_NAME_BYTES;
+  }
 
   /** True if an assignment to this key could reach a property of `Object.prototype`. */
   get isInherited(): boolean {
-    // A cleared slot must not keep an answer for its next name.
-    if (this.text === '') return true;
     this.#isInherited ??= Object.hasOwn(Object.prototype, this.text);
     return this.#isInherited;
   }
 
-  clear(): void {
-    this.text = '';
+  equals(source: Uint8Array, from: number, length: number): boolean {
+    if (length !== this.#length) return false;
+    const at = this.#at;
+    for (let i = 0; i < length; i++) if (cachedNameBytes[at + i] !== source[from + i]) return false;
+    return true;
+  }
+
+  replace(source: Uint8Array, from: number, length: number): void {
+    // The slot equals no name meanwhile, because a watchdog or a stack overflow may end this call anywhere.
+    this.#length = -1;
     this.#isInherited = null;
+    this.text = fromCharCodes(source, from, from + length);
+    for (let i = 0; i < length; i++) cachedNameBytes[this.#at + i] = source[from + i] as number;
+    this.#length = length;
   }
 }
 
-const cachedNames = Array.from({ length: NAME_CACHE_SLOTS }, () => new CachedName());
+const cachedNames = Array.from({ length: NAME_CACHE_SLOTS }, (_, slot) => new CachedName(slot));
 /** The bytes of the names, by slot. Comparing bytes is faster than reading the characters of a string. */
 const cachedNameBytes = new Uint8Array(NAME_CACHE_SLOTS * MAX_CACHED_NAME_BYTES);
+let lastName = cachedNames[0] as CachedName;
+
+/** Returns the slot that has these bytes from now on, or null if they are not ASCII. */
+function cacheName(source: Uint8Array, from: number, length: number): CachedName | null {
+  let hash = 0;
+  for (let i = 0; i < length; i++) hash = (Math.imul(hash, 31) + (source[from + i] as number)) | 0;
+  const name = cachedNames[hash & (NAME_CACHE_SLOTS - 1)] as CachedName;
+  if (name.equals(source, from, length)) return name;
+  if (!isAscii(source, from, from + length)) return null;
+  name.replace(source, from, length);
+  return name;
+}
 
 /**
  * Reads values, and the names in the header of a call. It reads texts and floats in place, because a view of
@@ -187,22 +217,13 @@ export class ValueReader extends ByteReader {
     if (from > source.length) return null;
     const length = source[from - 1] as number;
     if (length > MAX_CACHED_NAME_BYTES || from + length > source.length) return null;
-    let hash = 0;
-    for (let i = 0; i < length; i++) hash = (Math.imul(hash, 31) + (source[from + i] as number)) | 0;
-    const slot = hash & (NAME_CACHE_SLOTS - 1);
-    const name = cachedNames[slot] as CachedName;
-    const cachedAt = slot * MAX_CACHED_NAME_BYTES;
-    let isCached = name.text.length === length;
-    for (let i = 0; isCached && i < length; i++)
-      isCached = cachedNameBytes[cachedAt + i] === source[from + i];
-    if (!isCached) {
-      if (!isAscii(source, from, from + length)) return null;
-      const text = fromCharCodes(source, from, from + length);
-      // The slot is empty meanwhile, because a watchdog or a stack overflow may end this function anywhere.
-      name.clear();
-      for (let i = 0; i < length; i++) cachedNameBytes[cachedAt + i] = source[from + i] as number;
-      name.text = text;
+    let name: CachedName | null = lastName.next;
+    if (!name.equals(source, from, length)) {
+      name = cacheName(source, from, length);
+      if (name === null) return null;
+      lastName.next = name;
     }
+    lastName = name;
     this.skip(1 + length);
     return name;
   }

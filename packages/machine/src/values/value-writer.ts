@@ -26,15 +26,19 @@ export class ValueWriter {
   #bytes = new Uint8Array(INITIAL_BYTES);
   #at = 0;
 
-  get capacity(): number {
-    return this.#bytes.length;
+  /** The buffer, which holds the last encoding from its start. A view would cost more than a small value. */
+  get bytes(): Uint8Array {
+    return this.#bytes;
   }
 
-  /** Returns a view of the encoding, which the next call overwrites. */
-  encode(value: unknown, maxDepth: number): Uint8Array {
+  /** The size of the last encoding. */
+  get length(): number {
+    return this.#at;
+  }
+
+  encode(value: unknown, maxDepth: number): void {
     this.#at = 0;
     this.#write(value, maxDepth);
-    return this.#bytes.subarray(0, this.#at);
   }
 
   #write(value: unknown, depth: number): void {
