@@ -1,4 +1,3 @@
-import { Script } from 'node:vm';
 import { silentLogger } from '@smalti/core';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineService, mapOf } from '../src/index.ts';
@@ -46,15 +45,14 @@ it('a rejection that a handler has caught is not logged', async () => {
 });
 
 it('the status warns after a termination', async () => {
-  const machine = defineService({ name: 'example.com/fatal', state: {}, commands: { ping() {} } });
+  let runCount = 0;
+  const ping = (): void => {
+    if (++runCount === 1) for (;;);
+  };
+  const machine = defineService({ name: 'example.com/fatal', state: {}, commands: { ping } });
   await using cluster = await testCluster({ machine, nodes: 1, logger: silentLogger });
   const { commands, group } = cluster.node('n1');
   expect(group.status()).not.toHaveProperty('processWarning');
-  // A real termination would take a second.
-  using _ = vi.spyOn(Script.prototype, 'runInContext').mockImplementationOnce(({ work }) => {
-    work();
-    throw Object.assign(new Error('timed out'), { code: 'ERR_SCRIPT_EXECUTION_TIMEOUT' });
-  });
   await commands.ping();
   expect(group.status()).toMatchObject({
     trouble: null,
