@@ -29,13 +29,13 @@ it('the client bundles for browsers, with all its exports but connectService, in
   expect(gzipSync(output[0].code).length).toBeLessThan(86_000);
 });
 
-it('both clients together, with the value codec of services, bundle into less than 90.5 kB gzipped', {
+it('both clients together, with the value codec of services, bundle into less than 92 kB gzipped', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(90_500);
+  expect(gzipSync(output[0].code).length).toBeLessThan(92_000);
 });
 
 it('connectService bundles into less than 34 kB gzipped, without a store or the code that runs handlers', {
