@@ -26,12 +26,15 @@ module.exports = async function stopEndlessHandlers({ defineService, openSmalti 
   };
   const { runInContext } = Script.prototype;
   let vmCount = 0;
-  Script.prototype.runInContext = function (...args) {
+  // Under Bun, the method is not writable.
+  const replace = (value) => Object.defineProperty(Script.prototype, 'runInContext', { value });
+  replace(function (...args) {
     vmCount++;
     return runInContext.apply(this, args);
-  };
+  });
   try {
     await expectTimeout(smalti.queries.loop, 'first');
+    if (vmCount === 0) throw new Error('the timeouts of vm cannot be counted');
     for (let round = 0; round < WARM_UP_ROUNDS && vmCount > 0; round++) {
       vmCount = 0;
       for (let i = 0; i < QUERIES_PER_ROUND; i++) await smalti.queries.ping();
@@ -41,7 +44,7 @@ module.exports = async function stopEndlessHandlers({ defineService, openSmalti 
     if ((await smalti.queries.ping()) !== 'pong') throw new Error('the node no longer answers');
     return vmCount === 0 ? 'guard' : 'vm';
   } finally {
-    Script.prototype.runInContext = runInContext;
+    replace(runInContext);
     await smalti.close();
   }
 };

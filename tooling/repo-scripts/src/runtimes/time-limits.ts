@@ -64,8 +64,17 @@ async function tryPm2(): Promise<void> {
   rmSync(env.PM2_HOME, { recursive: true, force: true });
   mkdirSync(env.PM2_HOME);
   try {
-    pm2('start', write('endless.mjs', PROGRAM), '--instances', '1', '--no-autorestart', '--log', log);
-    const read = () => existsSync(log) && readFileSync(log, 'utf8');
+    pm2(
+      'start',
+      write('endless.mjs', PROGRAM),
+      '--instances',
+      '1',
+      '--no-autorestart',
+      '--merge-logs',
+      '--log',
+      log,
+    );
+    const read = () => (existsSync(log) && readFileSync(log, 'utf8')) || false;
     assert.equal(await until('the program has printed its result', read, PM2_WAIT_MS), 'guard\n');
   } finally {
     pm2('kill');
