@@ -156,7 +156,7 @@ function observe({ subscriptions }: Connection, query: ObservedQuery): Observati
   const id = subscriptions.add({
     request: () => ({ observe: encode(query) }),
     requested(id) {
-      if (demand !== null) subscriptions.grant(id, demand);
+      if (/* mark: repeats-demand */ demand !== null) subscriptions.grant(id, demand);
     },
     receive({ answer }) {
       if (answer != null) current = decodePlaced(answer).result;

@@ -105,8 +105,8 @@ export const CLIENT_BUGS: readonly Bug[] = [
       symptom: /did not leave a node that has no leader/,
     },
     'observation-starts-empty': {
-      what: 'A node sends the state of a queue only once it changes',
-      marks: { 'first-state-is-due': 'false' },
+      what: 'A worker does not repeat its demand, and a node sends its queue only once that changes',
+      marks: { 'first-state-is-due': 'false', 'repeats-demand': 'null' },
       symptom: /a worker to wake/,
     },
   }),
