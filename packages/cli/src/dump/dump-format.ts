@@ -145,12 +145,12 @@ export function describeDump({ name, version, index, time, leadMs, counts }: Dum
 }
 
 function checkFields<T>(subject: string, line: Line, fields: Record<string, Field>): T {
-  for (const name in line)
+  for (const name of Object.keys(line))
     if (!Object.hasOwn(fields, name))
       throw new TypeError(
         `${subject} has the unknown field ${JSON.stringify(name)}; its fields are ${Object.keys(fields).join(', ')}`,
       );
-  for (const name in fields) {
+  for (const name of Object.keys(fields)) {
     const [rule, accepts] = fields[name] as Field;
     const value = line[name];
     if (value !== undefined && accepts(value)) continue;
