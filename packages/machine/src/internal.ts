@@ -15,5 +15,5 @@ export type {
 export { CallFlag, callNameBytes, encodeCall, Form } from './formats/raw-call.ts';
 export { isRepetitionKey } from './tasks/repetitions.ts';
 export { decodeText, encodeText } from './values/binary-string.ts';
-export { fromTagged, parseExactJson, toTagged } from './values/json.ts';
+export { findLeaf, fromTagged, parseExactJson, toTagged } from './values/json.ts';
 export { inputCodec, valueCodec } from './values/value-codec.ts';

@@ -116,6 +116,11 @@ export interface Asker {
    * have changed its result.
    */
   readonly state?: PinnedState | undefined;
+  /**
+   * Is called just before the query would get its result. If it returns false, the query keeps its state, and
+   * waits until `resume` is called.
+   */
+  readonly hasRoom?: ((resume: () => void) => boolean) | undefined;
 }
 
 /**

@@ -36,6 +36,8 @@ const MAX_OFFERS = Object.freeze({ quick: 2_048, costly: 128 });
  * in the same turn, so further queries wait for the next run.
  */
 const MAX_SHARED_BYTES = 16 * 1024 * 1024;
+/** A time slice ends when its results have this size, because askers learn of their memory only after it. */
+const MAX_SLICE_BYTES = 4 * 1024 * 1024;
 
 /** Returns true if a live query was not run, and will be marked as stale. */
 export function isDeferred(outcome: Outcome): boolean {
@@ -73,6 +75,7 @@ interface QueuedQuery {
 /** A query that a time slice has picked. The watchdog may terminate its run at any point. */
 interface Run {
   readonly query: QueuedQuery;
+  readonly equals: QueuedQuery['equals'];
   readonly store: AnyStore;
   /** Null unless the query is live. */
   readonly reads: ReadSet | null;
@@ -116,6 +119,8 @@ export class QueryQueue {
   readonly #source: QuerySource;
   readonly #flows: Flows<QueuedQuery>;
   readonly #equalQueries = new EqualQueries<QueuedQuery>();
+  /** These queries have left the flows, because their askers have no room for a result. */
+  readonly #parked = new Set<QueuedQuery>();
   #currentState: SharedState = { snapshot: null, readers: 0 };
   /** Each pin counts as one reader of its state. */
   readonly #pins = new Map<PinnedState, SharedState>();
@@ -160,8 +165,7 @@ export class QueryQueue {
       };
       if (state !== null) state.readers += 1;
       if (pin) queued.call[WATCH_READS]?.();
-      queued.waiter = this.#flows.add(queued, call, asker?.source);
-      if (KEEP_READS in call) queued.equals = this.#equalQueries.add(queued, call);
+      this.#enter(queued);
       this.#unwatched.push(queued);
     } catch (error) {
       this.#deliveries.push(() => done({ error }, 0));
@@ -207,6 +211,33 @@ export class QueryQueue {
     this.#deliver();
   }
 
+  #enter(query: QueuedQuery): void {
+    const { call, asker } = query;
+    query.waiter = this.#flows.add(query, call, asker?.source);
+    if (KEEP_READS in call) query.equals = this.#equalQueries.add(query, call);
+  }
+
+  #leave(query: QueuedQuery): void {
+    query.waiter?.leave();
+    if (query.equals !== null) this.#equalQueries.delete(query, query.equals);
+    query.equals = null;
+  }
+
+  /** Parks the query and returns false, unless its asker has room for a result. */
+  #admit(query: QueuedQuery): boolean {
+    const hasRoom = query.asker?.hasRoom;
+    if (hasRoom === undefined || hasRoom(() => this.#resume(query))) return true;
+    this.#leave(query);
+    this.#parked.add(query);
+    return false;
+  }
+
+  #resume(query: QueuedQuery): void {
+    if (!this.#parked.delete(query)) return;
+    this.#enter(query);
+    this.#drainSoon();
+  }
+
   #releasePins(): void {
     for (const pin of this.#pins.keys()) pin.release();
   }
@@ -242,7 +273,7 @@ export class QueryQueue {
     const costly = takeFirst(this.#flows.due(), MAX_OFFERS.costly);
     const runsCostly = costly.length > 0 && (this.#isCostlyNext || quick.length === 0);
     this.#isCostlyNext = costly.length > 0 && !runsCostly;
-    return runsCostly ? costly : quick;
+    return (runsCostly ? costly : quick).filter((query) => this.#admit(query));
   }
 
   /** Withdraws a waiting query at its deadline, or when its signal aborts. */
@@ -270,10 +301,11 @@ export class QueryQueue {
     const applied = host.applied();
     const runs: Run[] = [];
     const picks = this.#pickRuns(offers);
+    let resultBytes = 0;
     const outcomes = this.#runs.run<Outcome>({
       kind: 'query',
       callAt: (index) => {
-        const run = runs[index] ?? picks.next().value;
+        const run = runs[index] ?? (resultBytes < MAX_SLICE_BYTES ? picks.next().value : undefined);
         if (run === undefined) return null;
         runs[index] = run;
         return run.query.call;
@@ -283,7 +315,9 @@ export class QueryQueue {
         lastScope?.close();
         const run = runs[index] as Run;
         lastScope = new HandlerScope(run.store, this.#runs.warn, beforeRead);
-        return new Answer(this.#runHandler(run, lastScope), positionOf(run.query, applied));
+        const bytes = this.#runHandler(run, lastScope);
+        resultBytes += bytes.length;
+        return new Answer(bytes, positionOf(run.query, applied));
       },
       onRunEnd: (index, ms) => {
         (runs[index] as Run).query.runningMs += ms;
@@ -316,7 +350,13 @@ export class QueryQueue {
       const { call, equals } = query;
       const store = this.#storeOf(query);
       if (sharedStores.get(equals)?.includes(store)) continue;
-      const run: Run = { query, store, reads: KEEP_READS in call ? new ReadSet() : null, isShareable: false };
+      const run: Run = {
+        query,
+        equals,
+        store,
+        reads: KEEP_READS in call ? new ReadSet() : null,
+        isShareable: false,
+      };
       yield run;
       if (run.isShareable) sharedStores.set(equals, [...(sharedStores.get(equals) ?? []), store]);
     }
@@ -344,10 +384,11 @@ export class QueryQueue {
     let deadline: number | undefined;
     let sharedBytes = 0;
     for (const [index, outcome] of outcomes.entries()) {
-      const { query, store, reads, isShareable } = runs[index] as Run;
+      const { equals, store, reads, isShareable } = runs[index] as Run;
       if (!isShareable || 'error' in outcome) continue;
-      for (const equal of query.equals?.queries ?? []) {
+      for (const equal of equals?.queries ?? []) {
         if (this.#storeOf(equal) !== store) continue;
+        if (!this.#admit(equal)) continue;
         // Indexing a large read set takes time for each query.
         deadline ??= clock.now() + START_WINDOW * maxMs;
         this.#finish(equal, new Answer(outcome.bytes, positionOf(equal, applied)), reads);
@@ -376,15 +417,14 @@ export class QueryQueue {
   }
 
   #failAll(error: unknown): void {
-    for (const query of this.#flows.all()) this.#settle(query, { error });
+    for (const query of [...this.#flows.all(), ...this.#parked]) this.#settle(query, { error });
   }
 
   #settle(query: QueuedQuery, outcome: Outcome): void {
     const { waiter, state, done, runningMs } = query;
     if (waiter === null) return;
+    if (!this.#parked.delete(query)) this.#leave(query);
     query.waiter = null;
-    waiter.leave();
-    if (query.equals !== null) this.#equalQueries.delete(query, query.equals);
     query.unwatch?.();
     if (state !== null) removeReader(state);
     this.#deliveries.push(() => done(outcome, runningMs));

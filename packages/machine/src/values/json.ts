@@ -69,7 +69,7 @@ export function fromTagged(json: unknown): unknown {
  */
 export function parseExactJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  if (findNumber(value, isBeyondSafeIntegers) === null) return value;
+  if (findLeaf(value, isBeyondSafeIntegers) === undefined) return value;
   let isInString = false;
   // A pattern for a whole string would overflow the stack on one with many escapes.
   for (const [token] of text.matchAll(/\\.|"|-?\d[\d.eE+-]*/g)) {
@@ -79,19 +79,22 @@ export function parseExactJson(text: string): unknown {
   return value;
 }
 
-/** Returns a number in parsed JSON that `matches` accepts, or null. The JSON may be nested to any depth. */
-function findNumber(json: unknown, matches: (number: number) => boolean): number | null {
-  const pending: object[] = [[json]];
+/**
+ * Returns a primitive or a byte array within a value, if `matches` accepts one. The value may be nested to
+ * any depth.
+ */
+export function findLeaf(value: unknown, matches: (leaf: unknown) => boolean): unknown {
+  const pending: object[] = [[value]];
   for (let parent = pending.pop(); parent !== undefined; parent = pending.pop())
-    for (const value of Array.isArray(parent) ? parent : Object.values(parent)) {
-      if (typeof value === 'number' && matches(value)) return value;
-      if (typeof value === 'object' && value !== null) pending.push(value);
+    for (const part of Array.isArray(parent) ? parent : Object.values(parent)) {
+      if (typeof part === 'object' && part !== null && !ArrayBuffer.isView(part)) pending.push(part);
+      else if (matches(part)) return part;
     }
-  return null;
+  return undefined;
 }
 
-function isBeyondSafeIntegers(number: number): boolean {
-  return Math.abs(number) > Number.MAX_SAFE_INTEGER;
+function isBeyondSafeIntegers(leaf: unknown): boolean {
+  return typeof leaf === 'number' && Math.abs(leaf) > Number.MAX_SAFE_INTEGER;
 }
 
 function checkExact(literal: string): void {
