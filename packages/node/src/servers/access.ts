@@ -14,6 +14,8 @@ export class Access {
   tickets: TicketValidator | null = null;
   #passwordDigests: readonly SecretDigest[] = [];
   readonly #allowedHosts: ReadonlySet<string | null>;
+  /** Most requests repeat this `Host` header, and need not be parsed. */
+  #lastServedHost: string | null = null;
 
   constructor(
     passwords: readonly string[] = [],
@@ -56,9 +58,11 @@ export class Access {
    * and a reverse proxy lets everybody in. Both send a name that the operator has not listed.
    */
   servesHost(header: string): boolean {
-    if (this.needsPassword) return true;
+    if (this.needsPassword || header === this.#lastServedHost) return true;
     const name = hostNameOf(header);
     if (name === null) return false;
-    return isIP(name) !== 0 || /(?:^|\.)localhost$/.test(name) || this.#allowedHosts.has(name);
+    const isServed = isIP(name) !== 0 || /(?:^|\.)localhost$/.test(name) || this.#allowedHosts.has(name);
+    if (isServed) this.#lastServedHost = header;
+    return isServed;
   }
 }

@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 
 /**
  * Docker and the Windows shell keep the quotes around a variable's value, so a secret may be quoted on either
@@ -14,7 +14,7 @@ export type SecretDigest = Uint8Array;
  * it.
  */
 export function digestOfSecret(secret: string): SecretDigest {
-  return createHash('sha256').update(secret.replace(QUOTED_PATTERN, '$2'), 'latin1').digest();
+  return hash('sha256', Buffer.from(secret.replace(QUOTED_PATTERN, '$2'), 'latin1'), 'buffer');
 }
 
 /** Compares two digests in constant time, to prevent timing attacks. */
