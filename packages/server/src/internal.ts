@@ -5,4 +5,5 @@
 export { ClientConnection } from './client/client-connection.ts';
 export { type ClientContext, createClientContext, dismissalError } from './client/client-context.ts';
 export type { RespServer } from './resp/resp-server.ts';
+export { ReplyBudget } from './shares/reply-budget.ts';
 export { Shares } from './shares/shares.ts';

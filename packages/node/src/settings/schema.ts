@@ -131,8 +131,9 @@ export interface ServerLimits {
    */
   readonly maxHttpConnections: number;
   /**
-   * The maximum memory of all Redis connections together, in bytes. Beyond this limit, the connection that
-   * uses the most memory is closed. Default: an eighth of the Node.js heap.
+   * The maximum bytes that all Redis connections together may hold in requests, transactions and messages.
+   * Beyond this limit, the connection that uses the most memory is closed. Default: an eighth of the Node.js
+   * heap.
    */
   readonly maxClientBytes?: number;
   /**

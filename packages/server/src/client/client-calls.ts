@@ -27,10 +27,7 @@ const VERSION_WAIT_MS = 2_000;
  * the command until its own timeout.
  */
 const ACTIVATION_WAIT_MS = 5_000;
-/**
- * The maximum number of reads in flight. It limits the replies that can pile up for a client that has stopped
- * reading its socket.
- */
+/** The maximum number of reads in flight. It limits the replies that a connection can postpone. */
 const MAX_READS_IN_FLIGHT = 256;
 /**
  * The same limit for a ticket holder's queries of a service. They share one queue with all others, and are
@@ -86,7 +83,7 @@ export class ClientCalls {
   readonly #orderedCalls = new Fifo<WaitingCall>();
   readonly #weakReads = new Fifo<WaitingCall>();
   readonly #inFlight = { writes: 0, fills: 0, reads: 0, renewals: 0 };
-  /** Null if queries have no time limit, and for a service. */
+  /** Null for the keyspace and for a service. */
   readonly #limitedQueries: LimitedQueries | null;
   /** Null unless the machine is a service. */
   readonly #serviceQueries: ServiceQueries | null;
@@ -111,7 +108,7 @@ export class ClientCalls {
     this.#window = new SendWindow(this.#gateway, this.#handle, context.clock);
     this.#tenant = rights.tenant;
     const { queryLimiter, serviceHooks, clock } = context;
-    this.#serviceQueries = serviceHooks && new ServiceQueries(serviceHooks, this.#tenant);
+    this.#serviceQueries = serviceHooks && new ServiceQueries(serviceHooks, this.#tenant, outbox);
     this.#limitedQueries = queryLimiter && new LimitedQueries(queryLimiter, outbox, this.#tenant, clock);
   }
 
@@ -126,6 +123,11 @@ export class ClientCalls {
   /** True if a query is in flight, or may be among the calls that wait. */
   get hasQueries(): boolean {
     return this.#inFlight.reads + this.#orderedCalls.size + this.#weakReads.size > 0;
+  }
+
+  /** The size of the results of a service that wait for an earlier reply. */
+  get heldResultBytes(): number {
+    return this.#serviceQueries?.heldBytes ?? 0;
   }
 
   openSession(id: number): void {
@@ -229,9 +231,11 @@ export class ClientCalls {
       }
     }
     this.#copyWaitingCommands();
+    // The connection calls this method again when its client has read.
     if (
       this.#isStopped ||
-      (this.#orderedCalls.size + this.#weakReads.size === 0 && !this.#limitedQueries?.mayLackTime)
+      (this.#orderedCalls.size + this.#weakReads.size === 0 && !this.#limitedQueries?.mayLackTime) ||
+      this.#isBackedUp
     )
       return;
     // The group's capacity and the active machine version change without notice.
@@ -256,7 +260,12 @@ export class ClientCalls {
   }
 
   get #mayStart(): boolean {
-    return !this.#isStopped && this.#tenant.hasTime && this.#tenant.hasCapacity('calls');
+    return !this.#isStopped && !this.#isBackedUp && this.#tenant.hasTime && this.#tenant.hasCapacity('calls');
+  }
+
+  /** True while even a small reply would have to wait. */
+  get #isBackedUp(): boolean {
+    return !this.#outbox.postponed.isEmpty || !this.#outbox.allowsReply(0);
   }
 
   /** Counts a call that was started, or with -1 one that has settled. */
@@ -440,7 +449,7 @@ export class ClientCalls {
     void (tenant.isLimited ? limitedRenewals : renewals)
       .execute(command)
       .then(
-        ({ result, at }) => this.#answer(id, result, at, 'unknown'),
+        ({ result, at }) => this.#sendAnswer(id, result, at, 'unknown'),
         (error: unknown) => this.#fail(id, error),
       )
       .then(() => {
@@ -454,7 +463,7 @@ export class ClientCalls {
     const [tenant, serviceQueries] = [this.#tenant, this.#serviceQueries];
     const { isLimited } = tenant;
     const maxReads = serviceQueries !== null && isLimited ? MAX_LIMITED_SERVICE_READS : MAX_READS_IN_FLIGHT;
-    if (this.#outbox.isCongested || this.#inFlight.reads >= maxReads) return false;
+    if (this.#inFlight.reads >= maxReads) return false;
     // A fill (the entry that replaces a refused write) does not go through the handle, so the handle cannot
     // order a read after a fill.
     if (!read.weak && (this.isFilling || this.#handle.hasRoom?.(null) === false)) return false;
@@ -521,7 +530,19 @@ export class ClientCalls {
     else this.#outbox.send({ id, answer: { results: [outcome.bytes], ...outcome.at } }, outcome.bytes.length);
   }
 
-  #answer(id: number, result: unknown, { index, term }: Cursor, outcome: 'unknown' | 'none'): void {
+  /** The result of a custom machine is a copy, so postponing its encoding would save no memory. */
+  #answer(id: number, result: unknown, at: Cursor, outcome: 'unknown' | 'none'): void {
+    const { postponed } = this.#outbox;
+    if (
+      this.#isStopped ||
+      !usesKeyspace(this.#context.service) ||
+      /* mark: answers-keep-order */ postponed.maySend(result as KvResult)
+    )
+      this.#sendAnswer(id, result, at, outcome);
+    else postponed.add({ result: result as KvResult, send: () => this.#sendAnswer(id, result, at, outcome) });
+  }
+
+  #sendAnswer(id: number, result: unknown, { index, term }: Cursor, outcome: 'unknown' | 'none'): void {
     let bytes: Uint8Array;
     try {
       const { service } = this.#context;

@@ -18,6 +18,7 @@ import { Fifo } from '@smalti/keyspace/internal';
 import { catchUpHint, usesKeyspace } from '@smalti/node/internal';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';
+import type { ReplyAccount, ReplyHolder } from '../shares/reply-budget.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { toCallError } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
@@ -25,17 +26,16 @@ import { type ClientContext, dismissalError, type Outbox } from './client-contex
 import { ClientRights, overloaded } from './client-rights.ts';
 import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
+import { PostponedReplies } from './postponed-replies.ts';
 
 /**
  * If this node lags behind the log position that a new client has seen, the node has this long to catch up.
  */
 const CATCH_UP_WAIT_MS = 1_000;
-/** Reads and change feeds pause while this many bytes are unsent. */
-const CONGESTED_BYTES = 1024 * 1024;
-/** The connection ends if the answers to calls in flight exceed this many bytes. */
-const MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 /** The size of a reply besides its payload. */
 const REPLY_OVERHEAD_BYTES = 32;
+/** The memory of a frame that waits in the socket, besides its bytes. */
+const FRAME_OVERHEAD_BYTES = 256;
 /**
  * While queries block the event loop, a waiting client gets a frame at this interval, because it may leave
  * after 1.5 s of silence. Over TLS only the first frame leaves before the loop runs again, so that frame
@@ -56,8 +56,8 @@ export interface ClientPort {
   send(frame: Uint8Array, written: () => void): void;
   /** Stops or resumes reading from the socket. */
   pause?(isPaused: boolean): void;
-  /** Closes the socket after the frames that were sent. */
-  close(): void;
+  /** Closes the socket after the frames that were sent, or with `isAbrupt` at once. */
+  close(isAbrupt?: true): void;
   /** Runs `work` after the I/O events of the current event loop turn have been handled. */
   defer(work: () => void): void;
 }
@@ -66,7 +66,9 @@ export interface ClientPort {
  * The node's side of one client connection. It does no I/O of its own, and sends its replies in one frame per
  * event loop turn.
  */
-export class ClientConnection implements Outbox {
+export class ClientConnection implements Outbox, ReplyHolder {
+  readonly account: ReplyAccount;
+  readonly postponed: PostponedReplies;
   readonly #context: ClientContext;
   readonly #socket: ClientPort;
   readonly #rights: ClientRights;
@@ -89,8 +91,7 @@ export class ClientConnection implements Outbox {
   #endReason: SmaltiError | null = null;
   #replies: OutgoingReply[] = [];
   #replyBytes = 0;
-  /** The size of the last update of the stores, which does not count against {@link MAX_UNSENT_BYTES}. */
-  #updateBytes = 0;
+  #unwrittenFrames = 0;
   #isFlushDue = false;
   #isRenewingTicket = false;
   /** The last frame, without the parts that a keep-alive frame must not repeat. */
@@ -104,6 +105,12 @@ export class ClientConnection implements Outbox {
   constructor(context: ClientContext, port: ClientPort) {
     this.#context = context;
     this.#socket = port;
+    this.account = context.replyBudget.open(this);
+    this.postponed = new PostponedReplies({
+      allowsReply: (bytes) => this.allowsReply(bytes),
+      hasFeeds: () => this.#views.feedCount > 0,
+      wake: () => this.wake(),
+    });
     this.#rights = new ClientRights(context, this);
     this.#tenant = this.#rights.tenant;
     this.#views = new ClientViews(context, this, this.#rights);
@@ -120,12 +127,17 @@ export class ClientConnection implements Outbox {
     return this.#state === 'ending' || this.#state === 'closed';
   }
 
-  /** The memory of the calls that wait, and of the replies that are unsent. */
-  get heldBytes(): number {
-    const resultBytes = this.#views.stores?.heldBytes ?? 0;
-    return (
-      this.#inputBytes + this.#calls.waitingBytes + this.#topics.queuedBytes + resultBytes + this.#unsentBytes
-    );
+  /** The memory of the calls and the topics' messages that wait. */
+  get waitingBytes(): number {
+    return this.#inputBytes + this.#calls.waitingBytes + this.#topics.queuedBytes;
+  }
+
+  get client(): string {
+    return this.#socket.remoteAddress ?? '';
+  }
+
+  get keepsOldData(): boolean {
+    return !this.postponed.isEmpty || this.#calls.hasQueries || this.#views.stores?.isUpdating === true;
   }
 
   /** The ticket's subject if the client has a limited ticket, and null otherwise. */
@@ -134,7 +146,13 @@ export class ClientConnection implements Outbox {
   }
 
   get isCongested(): boolean {
-    return this.#unsentBytes >= CONGESTED_BYTES;
+    return !this.allowsReply(Number.POSITIVE_INFINITY);
+  }
+
+  readonly hasRoom = (resume: () => void): boolean => this.account.admit(Number.POSITIVE_INFINITY, resume);
+
+  allowsReply(bytes: number): boolean {
+    return this.account.admit(bytes, this.#resume);
   }
 
   receive(frame: Uint8Array): void {
@@ -202,11 +220,9 @@ export class ClientConnection implements Outbox {
   }
 
   send(reply: OutgoingReply, bytes = 0): void {
-    if (this.#state === 'closed' || this.#unsentBytes > MAX_UNSENT_BYTES + this.#updateBytes) {
-      this.end(new SmaltiError('OVERLOADED', `more than ${MAX_UNSENT_BYTES} bytes of replies are unread`));
-      return;
-    }
+    if (this.#state === 'closed') return;
     this.#tenant.charge(transferMs(bytes));
+    this.account.countProduced(bytes);
     this.#replies.push(reply);
     this.#replyBytes += bytes + REPLY_OVERHEAD_BYTES;
     this.wake();
@@ -219,17 +235,33 @@ export class ClientConnection implements Outbox {
     this.send({ id, failure }, shown.message.length + (failure.details?.length ?? 0));
   }
 
-  sendTogether(send: () => void): void {
-    const bytesBefore = this.#replyBytes;
-    this.#updateBytes = Number.POSITIVE_INFINITY;
-    send();
-    this.#updateBytes = this.#replyBytes - bytesBefore;
-  }
-
   wake(): void {
+    this.#updateAccount();
     if (this.#isFlushDue || this.#state === 'closed') return;
     this.#isFlushDue = true;
     this.#socket.defer(() => this.#flush(false));
+  }
+
+  #updateAccount(): void {
+    const heldResultBytes = this.#calls.heldResultBytes + (this.#views.stores?.heldBytes ?? 0);
+    const frameBytes = this.#socket.unsentBytes + this.#unwrittenFrames * FRAME_OVERHEAD_BYTES;
+    this.account.update(this.#replyBytes + frameBytes, heldResultBytes);
+  }
+
+  /** Takes this connection's turn at once, before the budget offers its room to the next connection. */
+  readonly #resume = (): void => {
+    if (!this.hasEnded) this.#flush(false);
+  };
+
+  /** @param hasMore is true if the next frame should follow as soon as this one has left. */
+  #sendFrame(frame: OutgoingFrame, hasMore: boolean): void {
+    this.#unwrittenFrames++;
+    this.#socket.send(encodeNodeFrame(frame), () => {
+      this.#unwrittenFrames--;
+      this.account.recordProgress();
+      if (hasMore) this.wake();
+      else this.#updateAccount();
+    });
   }
 
   keepAlive(now: number): void {
@@ -238,7 +270,7 @@ export class ClientConnection implements Outbox {
     const waitsSince = this.#owesPong ? this.#sentAt : Math.max(this.#sentAt, this.#receivedAt);
     if (now - waitsSince < KEEP_ALIVE_MS) return;
     this.#sentAt = now;
-    this.#socket.send(encodeNodeFrame(this.#keepAliveFrame), () => {});
+    this.#sendFrame(this.#keepAliveFrame, false);
   }
 
   end(reason: SmaltiError): void {
@@ -253,10 +285,13 @@ export class ClientConnection implements Outbox {
   closed(): void {
     if (!this.hasEnded) this.#release();
     this.#state = 'closed';
+    this.#replies = [];
+    this.account.close();
   }
 
-  get #unsentBytes(): number {
-    return this.#replyBytes + this.#socket.unsentBytes;
+  destroy(): void {
+    this.closed();
+    this.#socket.close(true);
   }
 
   get #appliedIndex(): number {
@@ -269,6 +304,7 @@ export class ClientConnection implements Outbox {
     this.#resumeTimer?.cancel();
     this.#rights.close();
     this.#calls.stop();
+    this.postponed.dropAll();
     this.#views.close();
     this.#topics.close();
   }
@@ -331,6 +367,7 @@ export class ClientConnection implements Outbox {
     else if (request.subscribe != null) this.#topics.subscribe(id, request.subscribe);
     else if (request.cancel != null) for (const each of [views, this.#topics]) each.cancel(id);
     else throw protocolError('its kind is unknown');
+    if (this.postponed.isOverfull) throw protocolError('too many requests for pages are in flight');
   }
 
   #publish(id: number, request: Publish): void {
@@ -441,18 +478,23 @@ export class ClientConnection implements Outbox {
     this.#calls.pump();
     // Mark a frame as already due. Otherwise a reply sent from here on would schedule another, empty frame.
     this.#isFlushDue = true;
+    // Feeds go first, because a client holds its answers back until its mirrors have caught up.
     const caughtUp = this.#views.poll(isContinued);
+    if (!this.postponed.isEmpty && !this.#views.feedLacksRoom) {
+      this.postponed.sendAllowed();
+      this.#calls.pump();
+    }
     this.#topics.poll();
     if (!this.hasEnded && (this.#views.isWaiting || (this.#topics.queuedBytes > 0 && !this.isCongested)))
       this.#continueLater();
     this.#isFlushDue = false;
     const replies = this.#replies;
-    const isHeldUp = this.isCongested || this.#views.hasMore;
+    const { hasMore } = this.#views;
     this.#replies = [];
     this.#replyBytes = 0;
     const reason = this.#calls.isFilling ? null : this.#endReason;
     if (reason !== null) replies.push({ closing: toWireFailure(reason) });
-    if (isContinued && !isHeldUp && replies.length + caughtUp.length === 0) return;
+    if (isContinued && !hasMore && replies.length + caughtUp.length === 0) return;
     const status = group.briefStatus();
     const frame = {
       replies,
@@ -468,11 +510,8 @@ export class ClientConnection implements Outbox {
     this.#keepAliveFrame = { ...frame, replies: null, caughtUp: null, time: 0 };
     this.#sentAt = this.#context.clock.now();
     this.#owesPong = false;
-    this.#tenant.timed(() =>
-      this.#socket.send(encodeNodeFrame(this.#isAuthenticated ? frame : { replies }), () => {
-        if (isHeldUp) this.wake();
-      }),
-    );
+    this.#tenant.timed(() => this.#sendFrame(this.#isAuthenticated ? frame : { replies }, hasMore));
+    this.#updateAccount();
     if (reason === null) return;
     this.#state = 'closed';
     this.#socket.close();

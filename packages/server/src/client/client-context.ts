@@ -5,8 +5,10 @@ import { GuardedQuery, type ServiceHooks, serviceOf } from '@smalti/core-interna
 import { type Access, type NodeService, TypedCalls, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
 import type { GroupInternals } from '@smalti/raft/internal';
+import { ReplyBudget } from '../shares/reply-budget.ts';
 import type { Shares } from '../shares/shares.ts';
 import { InputChecker } from './input-checker.ts';
+import type { PostponedReplies } from './postponed-replies.ts';
 import { QueryLimiter, type QueryLimiterDeps } from './query-limiter.ts';
 
 /** The query of a read barrier on a custom machine. */
@@ -26,11 +28,12 @@ export interface ClientContext {
   readonly random: Random;
   readonly maxCommandBytes: number;
   readonly shares: Shares;
+  readonly replyBudget: ReplyBudget;
   /** Null for the keyspace, whose codecs check every call. */
   readonly inputChecker: InputChecker | null;
   /** Null unless the machine comes from `defineService`. */
   readonly serviceHooks: ServiceHooks | null;
-  /** Null if queries have no time limit, and for a service, which limits them itself. */
+  /** Null for the keyspace, and for a service, which runs its queries itself. */
   readonly queryLimiter: QueryLimiter | null;
   /** Null unless the machine is the keyspace. */
   readonly observers: Observers | null;
@@ -48,8 +51,10 @@ export function createClientContext(
     | 'serviceHooks'
     | 'queryLimiter'
     | 'observers'
+    | 'replyBudget'
     | 'openConnections'
   > &
+    Partial<Pick<ClientContext, 'replyBudget'>> &
     QueryLimiterDeps,
 ): ClientContext {
   const newQueue = () => new TypedCalls(deps.group, deps.service.gateway, deps.clock);
@@ -60,6 +65,7 @@ export function createClientContext(
   return {
     ...deps,
     openConnections,
+    replyBudget: deps.replyBudget ?? new ReplyBudget({ ...deps, gateway: deps.service.gateway }),
     renewals: newQueue(),
     limitedRenewals: newQueue(),
     inputChecker: usesKeyspace(deps.service) ? null : new InputChecker(deps.service, deps.logger),
@@ -72,7 +78,7 @@ export function createClientContext(
           time: () => deps.group.time,
         })
       : null,
-    queryLimiter: serviceHooks === null ? QueryLimiter.create(deps) : null,
+    queryLimiter: serviceHooks === null && !usesKeyspace(deps.service) ? new QueryLimiter(deps) : null,
   };
 }
 
@@ -106,8 +112,16 @@ export function dismissalError({ renewals, group }: ClientContext): SmaltiError 
 
 /** The sending side of one connection. */
 export interface Outbox {
-  /** True while the client has not read enough of the earlier replies. */
+  /** The opposite of {@link allowsReply} for a reply of unknown size. */
   readonly isCongested: boolean;
+  /** The gate for the queries of a service: see `Asker.hasRoom`. */
+  readonly hasRoom: (resume: () => void) => boolean;
+  readonly postponed: PostponedReplies;
+  /**
+   * Returns true if the node's budget allows a reply of this size now. After a refusal, the connection polls
+   * its calls and subscriptions as soon as the budget has room.
+   */
+  allowsReply(bytes: number): boolean;
   /**
    * Adds a reply to the next frame.
    * @param bytes the size of its payload.
@@ -115,8 +129,6 @@ export interface Outbox {
   send(reply: OutgoingReply, bytes?: number): void;
   /** @param isOpen true if the subscription continues after this error. */
   fail(id: number, error: SmaltiError, isOpen?: true): void;
-  /** Calls `send`, whose replies all leave in the next frame, whatever their size. */
-  sendTogether(send: () => void): void;
   /** Schedules a frame, even without replies. */
   wake(): void;
   /**

@@ -12,18 +12,20 @@ import {
   vmWatchdog,
 } from '@smalti/platform-node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { ClientMemory, Evictor, type MemoryHolder } from '../shares/client-memory.ts';
 import { processClock } from '../shares/process-clock.ts';
-import { largestOf, type Shares } from '../shares/shares.ts';
+import { replyBudgetOf } from '../shares/reply-budget.ts';
+import type { Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
 import { type ClientContext, createClientContext, dismissalError } from './client-context.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
 /** A socket is destroyed if its client has not completed the close after this time. */
 const CLOSE_TIMEOUT_MS = 5_000;
-/** The waiting calls and unsent replies of all clients may take this share of the heap limit. */
+/** The waiting calls and messages of all clients may take this share of the heap limit. */
 const HEAP_SHARE = 1 / 8;
-/** Ticket holders are dropped first, unless the other clients hold more than this fraction of that memory. */
-const MAX_UNLIMITED_FRACTION = 3 / 4;
+const MEMORY_WARNING =
+  'closing client connections: their waiting calls and unread messages together exceed an eighth of the heap limit';
 
 /**
  * When the node has no capacity for a new client, a socket that has not been welcomed after this time is
@@ -47,20 +49,21 @@ const PROGRESS_FRAME_EVERY_MS = 250;
 const MIN_FRAGMENT_BYTES = 128;
 
 /** A connection's socket, and the memory that it held when it was last measured. */
-interface Client {
+interface Client extends MemoryHolder {
+  readonly connection: ClientConnection;
   readonly socket: WebSocket;
   readonly connectedAt: number;
   /** The part of the next frame that has arrived. `ws` buffers a whole message before it emits it. */
   partialBytes: number;
-  bytes: number;
+  held: number;
 }
 
 /** Serves the clients of `connectSmalti` over WebSockets. */
 export class ClientEndpoint {
   readonly #context: ClientContext;
   readonly #server: WebSocketServer;
-  readonly #clients = new Map<ClientConnection, Client>();
-  #heldBytes = 0;
+  readonly #clients = new Set<Client>();
+  readonly #memory: ClientMemory;
 
   constructor(
     service: NodeService,
@@ -76,12 +79,15 @@ export class ClientEndpoint {
       group,
       access,
       shares,
+      replyBudget: replyBudgetOf(service, logger),
       clock: processClock,
       random,
       maxCommandBytes,
       logger,
       watchdog: vmWatchdog,
     });
+    const evictor = new Evictor(MEMORY_WARNING, logger, processClock);
+    this.#memory = new ClientMemory(Math.floor(processHeap.limit * HEAP_SHARE), this.#clients, evictor);
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
     const maxFragments = Math.ceil(maxPayload / MIN_FRAGMENT_BYTES);
     this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, maxFragments });
@@ -103,9 +109,10 @@ export class ClientEndpoint {
    */
   evictUnserved(): boolean {
     const slowSince = processClock.now() - SLOW_HELLO_MS;
-    for (const [connection, { connectedAt }] of this.#clients) {
+    for (const client of this.#clients) {
+      const { connection, connectedAt } = client;
       if (connection.isOpen || (!connection.hasEnded && connectedAt > slowSince)) continue;
-      this.#drop(connection);
+      client.destroy();
       return true;
     }
     return false;
@@ -114,11 +121,11 @@ export class ClientEndpoint {
   /** Asks all clients to move to another node. */
   drain(): void {
     const reason = dismissalError(this.#context);
-    for (const connection of this.#clients.keys()) connection.end(reason);
+    for (const { connection } of this.#clients) connection.end(reason);
   }
 
   close(): void {
-    for (const { socket } of this.#clients.values()) socket.terminate();
+    for (const { socket } of this.#clients) socket.terminate();
   }
 
   #serve(socket: WebSocket, raw: Socket): void {
@@ -129,86 +136,64 @@ export class ClientEndpoint {
         return socket.bufferedAmount;
       },
       send: (frame, written) => {
-        socket.send(frame, () => {
-          this.#updateMemoryUse(connection);
-          written();
-        });
-        this.#updateMemoryUse(connection);
+        socket.send(frame, written);
+        this.#updateMemoryUse(client);
         if (connection.isOpen) clearTimeout(deadline);
       },
       pause: (isPaused) => (isPaused ? socket.pause() : socket.resume()),
-      close() {
+      close: (isAbrupt) => {
+        if (isAbrupt) return client.destroy();
         clearTimeout(deadline);
         deadline = setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS);
         socket.close();
       },
       defer: (work) => void setImmediate(work),
     });
-    const client = { socket, connectedAt: processClock.now(), partialBytes: 0, bytes: 0 };
-    this.#clients.set(connection, client);
+    const client: Client = {
+      connection,
+      socket,
+      connectedAt: processClock.now(),
+      partialBytes: 0,
+      held: 0,
+      client: connection.client,
+      get subject() {
+        return connection.subject;
+      },
+      destroy: () => {
+        clearTimeout(deadline);
+        socket.terminate();
+        connection.closed();
+        if (this.#clients.delete(client)) this.#memory.changed(-client.held);
+      },
+    };
+    this.#clients.add(client);
     let [helloBytes, isWelcomed] = [0, false];
     raw.prependListener('data', (chunk: Buffer) => {
       isWelcomed ||= connection.isOpen;
       if (!isWelcomed) helloBytes += chunk.length;
       if (helloBytes > MAX_HELLO_BYTES) socket.terminate();
       client.partialBytes += chunk.length;
-      this.#updateMemoryUse(connection);
+      this.#updateMemoryUse(client);
     });
     keepAlive(socket, raw, () => connection.isOpen && connection.wake());
     socket.on('message', (frame: Buffer) => {
       client.partialBytes = 0;
       connection.receive(frame);
-      this.#updateMemoryUse(connection);
+      this.#updateMemoryUse(client);
     });
     socket.on('error', () => socket.terminate());
-    socket.on('close', () => {
-      clearTimeout(deadline);
-      connection.closed();
-      this.#forget(connection);
-    });
+    socket.on('close', client.destroy);
   }
 
   /**
    * Updates the recorded memory use of a connection. If the total is over the limit, connections are dropped,
    * and their clients resend their calls.
    */
-  #updateMemoryUse(connection: ClientConnection): void {
-    const client = this.#clients.get(connection);
-    if (client === undefined) return;
-    const bytes = connection.heldBytes + client.partialBytes;
-    this.#heldBytes += bytes - client.bytes;
-    client.bytes = bytes;
-    if (this.#heldBytes > processHeap.limit * HEAP_SHARE)
-      this.#drop(this.#pickConnectionToDrop() ?? connection);
-  }
-
-  /**
-   * Returns the largest connection of the subject that holds the most, unless ticket holders hold only a
-   * small part of the memory.
-   */
-  #pickConnectionToDrop(): ClientConnection | undefined {
-    const totals = new Map<string | null, number>();
-    for (const [{ subject }, { bytes }] of this.#clients)
-      totals.set(subject, (totals.get(subject) ?? 0) + bytes);
-    const othersBytes = totals.get(null) ?? 0;
-    totals.delete(null);
-    const subject =
-      othersBytes > this.#heldBytes * MAX_UNLIMITED_FRACTION
-        ? null
-        : largestOf(totals, ([, bytes]) => bytes)?.[0];
-    return largestOf(this.#clients, ([connection, { bytes }]) =>
-      connection.subject === subject ? bytes : -1,
-    )?.[0];
-  }
-
-  #drop(connection: ClientConnection): void {
-    this.#clients.get(connection)?.socket.terminate();
-    this.#forget(connection);
-  }
-
-  #forget(connection: ClientConnection): void {
-    this.#heldBytes -= this.#clients.get(connection)?.bytes ?? 0;
-    this.#clients.delete(connection);
+  #updateMemoryUse(client: Client): void {
+    if (!this.#clients.has(client)) return;
+    const before = client.held;
+    client.held = client.connection.waitingBytes + client.partialBytes;
+    this.#memory.changed(client.held - before);
   }
 }
 

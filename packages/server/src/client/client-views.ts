@@ -114,6 +114,9 @@ class PagedResult {
 export class ClientViews {
   /** True if the last {@link poll} has sent only a part of a collection. */
   hasMore = false;
+  /** True if the last {@link poll} has left a feed waiting for room in the node's budget. */
+  feedLacksRoom = false;
+  feedCount = 0;
   /** Null until the client of a service asks for a store. */
   stores: StoreUpdates | null = null;
   readonly #context: ClientContext;
@@ -166,29 +169,50 @@ export class ClientViews {
       const machine = this.#machine;
       const { index, term } = this.#context.group.briefStatus().applied;
       const taken = conditions ? encodePlain(conditionsOn(query, machine)) : null;
-      const pages = new PagedResult(paged ? this.#read(query) : this.#query(query), index);
-      const { part, bytes } = pages.next();
-      if (!paged) part.more = false;
-      if (!part.more) pages.close();
-      else if (this.#pinSnapshot(pages, () => pages.close()))
-        this.#addSubscription(id, 0, { reads: [query], pages, close: () => pages.close() });
-      else
+      const result = paged ? this.#read(query) : this.#query(query);
+      const pages = new PagedResult(result, index);
+      const close = (): void => pages.close();
+      const pin = (): void => {
+        if (this.#pinSnapshot(pages, close)) return;
         throw overloaded(
           "the ticket's subject has too many unfinished reads of large collections: finish or leave their loops",
         );
-      if (conditions && part.results.length === 0) part.results.push(kvResults.encode(NO_VALUES));
-      this.#outbox.send({ id, answer: { ...part, term, conditions: taken } }, bytes);
+      };
+      const sendFirstPart = (isPinned: boolean): void => {
+        const { part, bytes } = pages.next();
+        if (!paged) part.more = false;
+        if (!part.more) close();
+        else {
+          if (!isPinned) pin();
+          this.#addSubscription(id, 0, { reads: [query], pages, close });
+        }
+        if (conditions && part.results.length === 0) part.results.push(kvResults.encode(NO_VALUES));
+        this.#outbox.send({ id, answer: { ...part, term, conditions: taken } }, bytes);
+      };
+      const known = result.kind === 'stream' ? null : result;
+      if (this.#outbox.postponed.maySend(known)) sendFirstPart(false);
+      else {
+        pin();
+        this.#postpone(id, known, () => sendFirstPart(true), close);
+      }
     });
   }
 
   nextPages(id: number, readId: number): void {
-    this.#runOrFail(id, () => {
+    const sendPart = (): void => {
       const pages = this.#subscriptions.get(readId)?.pages;
       if (pages === undefined) throw new SmaltiError('LINK_LOST', 'the paged read has ended; read again');
       const { part, bytes } = pages.next();
       if (!part.more) this.cancel(readId);
       this.#outbox.send({ id, answer: part }, bytes);
-    });
+    };
+    if (this.#outbox.postponed.maySend(null)) this.#runOrFail(id, sendPart);
+    else this.#postpone(id, null, sendPart);
+  }
+
+  #postpone(id: number, result: KvResult | null, step: () => void, drop?: () => void): void {
+    const send = (): void => this.#runOrFail(id, () => this.#tenant.timed(step));
+    this.#outbox.postponed.add({ result, send, drop });
   }
 
   holds(id: number, bytes: Uint8Array): void {
@@ -243,10 +267,12 @@ export class ClientViews {
       this.#addSubscription(id, bytes.length, {
         reads: [query],
         poll: () => {
-          if (!isDue || this.#outbox.isCongested) return false;
-          isDue = false;
+          if (!isDue || !this.#outbox.allowsReply(0)) return false;
           this.checkWork(query);
-          const result = encodeKvResult(observer.placeholder() ?? this.#query(query));
+          const state = observer.placeholder() ?? this.#query(query);
+          if (!this.#outbox.postponed.fits(state)) return false;
+          isDue = false;
+          const result = encodeKvResult(state);
           this.#outbox.send({ id, answer: { results: [result] } }, result.length);
           return false;
         },
@@ -299,6 +325,7 @@ export class ClientViews {
     const caughtUp: number[] = [];
     const tenant = this.#tenant;
     this.hasMore = false;
+    this.feedLacksRoom = false;
     this.#liveQueries?.poll();
     this.stores?.poll();
     // The subscriptions that were left over stay first, so that none starves.
@@ -393,9 +420,17 @@ export class ClientViews {
     let content: PagedResult | null = null;
     /** True while the transfer of the content waits for the ticket holder's share. */
     let needsContent = false;
+    /** The change that waits for room in the node's budget. */
+    let waiting: ReturnType<typeof feed.next> = null;
+    const lacksRoom = (bytes: number): boolean => {
+      const isRefused = !outbox.allowsReply(bytes);
+      this.feedLacksRoom ||= isRefused;
+      return isRefused;
+    };
     const poll = (): boolean => {
-      while (!outbox.isCongested) {
+      while (!lacksRoom(0)) {
         if (content !== null) {
+          if (lacksRoom(Number.POSITIVE_INFINITY)) return false;
           const { part, bytes } = content.next();
           outbox.send({ id, content: part }, bytes);
           // The next part follows in another event loop turn, so that a large collection does not block the
@@ -406,7 +441,8 @@ export class ClientViews {
           content = null;
         }
         if (credit <= 0) return /* mark: done-without-credit */ false;
-        const change: ReturnType<typeof feed.next> = needsContent ? 'content' : feed.next();
+        const change: ReturnType<typeof feed.next> = waiting ?? (needsContent ? 'content' : feed.next());
+        waiting = null;
         if (change === null) return !feed.isWaiting;
         if (change === 'content' || contentOnly) {
           const pages = new PagedResult(this.#read(subject.content), this.#appliedIndex());
@@ -424,6 +460,10 @@ export class ClientViews {
         const { index, ordinal, member, item } = change;
         const value = item === null ? null : textOf(item);
         const bytes = changeBytes(member, value);
+        if (lacksRoom(bytes)) {
+          waiting = change;
+          return false;
+        }
         credit -= bytes;
         outbox.send(
           { id, change: { index, ordinal, member: latin1Bytes(member), value: latin1Bytes(value) } },
@@ -432,13 +472,15 @@ export class ClientViews {
       }
       return false;
     };
+    this.feedCount++;
     return {
       reads: [{ op: 'exists', keys: [subject.key] }, subject.content],
       poll,
       grant(more) {
         credit += more;
       },
-      close() {
+      close: () => {
+        this.feedCount--;
         content?.close();
         feed.close();
       },

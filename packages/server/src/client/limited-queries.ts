@@ -1,5 +1,6 @@
 import type { Read } from '@smalti/client/internal';
 import { type Clock, SmaltiError, type Timer } from '@smalti/core';
+import { MAX_UNSENT_BYTES } from '../shares/reply-budget.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import type { Outbox } from './client-context.ts';
 import type { DueQuery, QueryLimiter, QueryOutcome } from './query-limiter.ts';
@@ -10,6 +11,10 @@ import type { DueQuery, QueryLimiter, QueryOutcome } from './query-limiter.ts';
  */
 const SLOW_QUERY_MS = 250;
 const QUERY_PAUSE_MS = 50;
+/** The assumed size of a result before the first one. */
+const FIRST_RESULT_BYTES = 64 * 1024;
+/** Each result lowers the assumed size of the next ones by at most this factor. */
+const RESULT_SIZE_DECAY = 0.9;
 
 /** The ordered reads between two writes of a connection. */
 interface ConsecutiveReads {
@@ -19,7 +24,7 @@ interface ConsecutiveReads {
 }
 
 /**
- * The queries of one connection that have a time limit. A query is due once its read barrier has passed, and
+ * The queries of one connection to a custom machine. A query is due once its read barrier has passed, and
  * may then see any later state, except a later write of its own connection. So it waits for the next frame,
  * to run together with the queries of all connections. If such a write is in flight, the query runs in the
  * callback of the last barrier before that write instead.
@@ -34,6 +39,9 @@ export class LimitedQueries {
   /** The due queries whose time counts towards a ticket's share: those that may need no leader. */
   readonly #chargedQueries = new Set<DueQuery>();
   #currentReads: ConsecutiveReads = { barriers: 0, precedesWrite: false };
+  /** The number of ordered reads whose barriers are in flight. */
+  #barrierCount = 0;
+  #assumedResultBytes = FIRST_RESULT_BYTES;
   #pauseTimer: Timer | null = null;
   #isStopped = false;
 
@@ -56,9 +64,12 @@ export class LimitedQueries {
     if (this.mayLackTime) this.#limiter.runDue(this.#chargedQueries);
   }
 
-  /** True if a write has to wait, because a query must not see it. */
+  /**
+   * True if a write has to wait, because a query must not see it. Queries that a write follows cannot be
+   * postponed, so it also waits for those whose results may be large.
+   */
   get holdWrites(): boolean {
-    return this.#orderedQueries.size > 0;
+    return this.#orderedQueries.size > 0 || this.#barrierCount * this.#assumedResultBytes > MAX_UNSENT_BYTES;
   }
 
   /** Must be called when the connection submits a write. */
@@ -71,16 +82,22 @@ export class LimitedQueries {
   add(query: unknown, { weak, maxAgeMs }: Read, done: (outcome: QueryOutcome) => void) {
     const run = weak ? null : this.#currentReads;
     const isCharged = weak || maxAgeMs != null;
-    if (run !== null) run.barriers++;
+    if (run !== null) {
+      run.barriers++;
+      this.#barrierCount++;
+    }
     const enqueue = (index: number): void => {
       const due: DueQuery = {
         query,
         index,
-        mayRun: () => this.#pauseTimer === null && (!isCharged || this.#tenant.hasTime),
+        mayRun: () =>
+          this.#pauseTimer === null && !this.#outbox.isCongested && (!isCharged || this.#tenant.hasTime),
         settle: (outcome, ms) => {
           this.#orderedQueries.delete(due);
           if (this.#chargedQueries.delete(due)) this.#tenant.spend(ms);
           if (ms >= SLOW_QUERY_MS) this.#startPause();
+          const bytes = 'bytes' in outcome ? outcome.bytes.length : 0;
+          this.#assumedResultBytes = Math.max(bytes, this.#assumedResultBytes * RESULT_SIZE_DECAY);
           done(outcome);
         },
       };
@@ -90,6 +107,7 @@ export class LimitedQueries {
       this.#outbox.wake();
     };
     return (error: unknown, barrier: { readonly at: { readonly index: number } } | null): void => {
+      if (run !== null) this.#barrierCount--;
       if (barrier === null || this.#isStopped) done({ error });
       else enqueue(barrier.at.index);
       // A checkpoint has replaced the state, which may therefore contain the write.

@@ -87,7 +87,7 @@ export class LiveQueries {
       live.state = 'running';
       live.isStale = false;
       this.#runsInFlight++;
-      live.asker ??= Object.assign(new AbortController(), { source });
+      live.asker ??= Object.assign(new AbortController(), { source, hasRoom: outbox.hasRoom });
       service.ask(
         live.tracked.query,
         (outcome, ms) => {

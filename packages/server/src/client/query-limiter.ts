@@ -8,7 +8,7 @@ import {
   inputCheckOf,
   type Watchdog,
 } from '@smalti/core-internal';
-import { type NodeService, usesKeyspace } from '@smalti/node/internal';
+import type { NodeService } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
 import type { AnyCheckedMachine, GroupInternals } from '@smalti/raft/internal';
 
@@ -21,6 +21,8 @@ const DEFAULT_QUERY_LIMIT_MS = 2_000;
 const WATCHDOG_GRACE_MS = 100;
 /** Queries that start within this time form a round, which shares one use of the watchdog. */
 const ROUND_MS = 10;
+/** A round also ends when its results have this size, because they count as unsent only after it. */
+const MAX_ROUND_BYTES = 4 * 1024 * 1024;
 /** The connections may send a keep-alive frame each time that queries have run for this long. */
 const KEEP_ALIVE_POLL_MS = 50;
 const OVER_LIMIT_REASON = 'query-limit';
@@ -83,22 +85,17 @@ export class QueryLimiter {
   /** How long queries have run since the connections were last polled. */
   #unpolledMs = 0;
 
-  /** Returns null if the node's queries have no time limit. */
-  static create(deps: QueryLimiterDeps): QueryLimiter | null {
-    const limiter = usesKeyspace(deps.service) ? null : new QueryLimiter(deps);
-    return limiter !== null && limiter.#limitMs > 0 ? limiter : null;
-  }
-
-  private constructor(deps: QueryLimiterDeps) {
+  constructor(deps: QueryLimiterDeps) {
     const givenMs = deps.service.clientQueryTimeoutMs;
     this.#deps = deps;
     this.#machine = deps.service.checkedMachine;
     const { inner } = this.#machine;
     this.#isDefinedMachine = inputCheckOf(inner.queries) !== undefined;
-    this.#limitMs = givenMs ?? (this.#isDefinedMachine ? DEFAULT_QUERY_LIMIT_MS : 0);
+    const limitMs = givenMs ?? (this.#isDefinedMachine ? DEFAULT_QUERY_LIMIT_MS : 0);
+    this.#limitMs = limitMs === 0 ? Number.POSITIVE_INFINITY : limitMs;
     // Hand-written code, even a wrapper of a defined machine, may be terminated with half an index or an open
     // transaction.
-    this.#mayTerminate = givenMs !== undefined || diagnosticsOf(inner) !== undefined;
+    this.#mayTerminate = limitMs > 0 && (givenMs !== undefined || diagnosticsOf(inner) !== undefined);
   }
 
   add(due: DueQuery): void {
@@ -153,12 +150,14 @@ export class QueryLimiter {
       ({ query }) => (this.#isDefinedMachine ? `the query ${(query as DefinedCall).name}` : 'a query'),
     );
     const isFinished = slice.watch(() => {
+      let bytes = 0;
       for (const due of queries) {
-        if (!slice.start(due, attempts.length)) return;
+        if (bytes >= MAX_ROUND_BYTES || !slice.start(due, attempts.length)) return;
         const attempt: Attempt = { due, outcome: null, ms: this.#limitMs };
         attempts.push(attempt);
         attempt.outcome = this.#runQuery(due, ask, at, slice);
         attempt.ms = slice.callMs;
+        if (attempt.outcome !== null && 'bytes' in attempt.outcome) bytes += attempt.outcome.bytes.length;
       }
     });
     if (!isFinished) {

@@ -116,11 +116,14 @@ export class StoreUpdates {
     return this.#update?.bytes ?? 0;
   }
 
+  get isUpdating(): boolean {
+    return this.#update !== null;
+  }
+
   /** True if a run waits for nothing but the ticket holder's share of time or of snapshots. */
   get isWaiting(): boolean {
     const update = this.#update;
-    // Congestion delays only the start. Otherwise a client that stops reading could keep an old state for
-    // ever.
+    // The runs of an update wait for room in the service's queue.
     if (update !== null) return update.waiting.size > 0 && update.runsInFlight < MAX_RUNS_IN_FLIGHT;
     const reply = this.#heldReplies.at(0);
     const isWanted =
@@ -303,7 +306,7 @@ export class StoreUpdates {
         if (!signal.aborted) tenant.timed(() => this.#finishRun(update, store, outcome));
         outbox.wake();
       },
-      { source, signal, state: /* mark: update-pin */ update.state },
+      { source, signal, hasRoom: outbox.hasRoom, state: /* mark: update-pin */ update.state },
     );
   }
 
@@ -337,15 +340,13 @@ export class StoreUpdates {
       outbox.end(repairError());
       return;
     }
-    outbox.sendTogether(() => {
-      for (const [store, change] of changes) {
-        const { id } = store;
-        this.#addOwedCredits(store, 1);
-        if (isBytes(change)) outbox.send({ id, answer: { results: [change], ...state.at } }, change.length);
-        else outbox.fail(id, change, true);
-      }
-      for (const [id, error] of endings) outbox.fail(id, error);
-    });
+    for (const [store, change] of changes) {
+      const { id } = store;
+      this.#addOwedCredits(store, 1);
+      if (isBytes(change)) outbox.send({ id, answer: { results: [change], ...state.at } }, change.length);
+      else outbox.fail(id, change, true);
+    }
+    for (const [id, error] of endings) outbox.fail(id, error);
     this.#releaseThrough(state.at.index, firstNewOrdinal);
   }
 

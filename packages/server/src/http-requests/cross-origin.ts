@@ -1,29 +1,29 @@
-import type { MiddlewareHandler } from 'hono';
+import type { Context, MiddlewareHandler } from 'hono';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
+import { setHeader } from './responses.ts';
 
 /**
  * Lets only pages from these origins call a service or open a client session, and answers their CORS
  * preflights. Any page can send a POST without a preflight, and the browser then adds the password that was
  * entered for the dashboard. A browser names the origin of each POST; other clients send none.
+ * @returns the response to a preflight, or null.
  */
-export function guardCalls(allowedOrigins: readonly string[]): MiddlewareHandler<HttpEnv> {
-  return async (context, next) => {
-    const origin = context.req.header('origin');
-    if (origin === undefined) return await next();
-    if (!allowedOrigins.includes(origin.toLowerCase())) {
-      const text = `pages from ${origin} may not use this route: add the origin to --allowed-origins`;
-      throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
-    }
-    context.header('access-control-allow-origin', origin);
-    context.header('access-control-expose-headers', '*');
-    if (context.req.method !== 'OPTIONS') return await next();
-    // The wildcard does not cover `authorization`.
-    return context.body(null, 204, {
-      'access-control-allow-headers': 'authorization, *',
-      'access-control-max-age': '600',
-    });
-  };
+export function guardCall(context: Context<HttpEnv>, allowedOrigins: readonly string[]): Response | null {
+  const { origin } = context.env.incoming.headers;
+  if (origin === undefined) return null;
+  if (!allowedOrigins.includes(origin.toLowerCase())) {
+    const text = `pages from ${origin} may not use this route: add the origin to --allowed-origins`;
+    throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
+  }
+  setHeader(context, 'access-control-allow-origin', origin);
+  setHeader(context, 'access-control-expose-headers', '*');
+  if (context.req.method !== 'OPTIONS') return null;
+  // The wildcard does not cover `authorization`.
+  return context.body(null, 204, {
+    'access-control-allow-headers': 'authorization, *',
+    'access-control-max-age': '600',
+  });
 }
 
 /**

@@ -6,6 +6,7 @@ import { type CallOptions, type Group, GroupError, type GroupHandle } from '@sma
 import type { Context } from 'hono';
 import { notReady } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
+import { setHeader } from './responses.ts';
 
 const handles = new WeakMap<Socket, { readonly group: object; readonly handle: object }>();
 
@@ -80,6 +81,6 @@ export function withTracing<Answer extends { readonly at: Cursor }>(
 
 /** Sets the headers with the log position of the response. */
 export function setPositionHeaders(context: Context<HttpEnv>, at: Cursor): void {
-  context.header('smalti-index', String(at.index));
-  context.header('smalti-term', String(at.term));
+  setHeader(context, 'smalti-index', String(at.index));
+  setHeader(context, 'smalti-term', String(at.term));
 }

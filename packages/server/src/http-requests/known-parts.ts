@@ -2,7 +2,7 @@
  * A route refuses a request with a part that it would ignore. A misspelt filter would otherwise select more
  * rows, and a resent write would be applied twice.
  */
-import type { Context, MiddlewareHandler } from 'hono';
+import type { Context } from 'hono';
 import { badRequest } from './http-error.ts';
 import { queryParts } from './parameters.ts';
 import type { HttpEnv } from './raw-path.ts';
@@ -29,16 +29,19 @@ const SESSION_ADVICE =
 const EMPTY_BODY_PATTERN = /^\s*(?:\{\s*\}|null)?\s*$/;
 const MAX_EMPTY_BODY_BYTES = 16;
 
-/** Returns a middleware that responds with 400 to a request that has any other part. */
-export function acceptsOnly(known: KnownParts): MiddlewareHandler<HttpEnv> {
-  return async (context, next) => {
+/** Wraps a handler, and responds with 400 to a request that has any other part. */
+export function acceptsOnly(
+  known: KnownParts,
+  handle: (context: Context<HttpEnv>) => Response | Promise<Response>,
+): (context: Context<HttpEnv>) => Promise<Response> {
+  return async (context) => {
     checkParameters(context, known);
     if (context.req.method !== 'GET' && context.req.method !== 'HEAD') {
       checkHeaders(context, known);
       if (!known.hasBody && !(await isBodyEmpty(context)))
         throw badRequest(`this route takes no body: remove it; ${describeParameters(known)}`);
     }
-    await next();
+    return await handle(context);
   };
 }
 
@@ -60,13 +63,14 @@ function describeParameters({ parameters = [], hasBody }: KnownParts): string {
   return `this route takes ${list}${hasBody ? ', and its input in the body' : ''}`;
 }
 
-function checkHeaders({ req }: Context<HttpEnv>, { isConditional, repeat }: KnownParts): void {
-  const has = (name: string): boolean => req.header(name) !== undefined;
+function checkHeaders({ env }: Context<HttpEnv>, { isConditional, repeat }: KnownParts): void {
+  const { headers } = env.incoming;
+  const has = (name: string): boolean => headers[name.toLowerCase()] !== undefined;
   const refuse = (names: readonly string[], why: string): void => {
     const name = names.find(has);
     if (name !== undefined) throw badRequest(`the header ${name} ${why}`);
   };
-  if ((req.header('content-encoding') ?? 'identity').toLowerCase() !== 'identity')
+  if ((headers['content-encoding'] ?? 'identity').toLowerCase() !== 'identity')
     refuse(['Content-Encoding'], 'is not supported: send the body without an encoding');
   // RFC 9110, section 14.5: the partial content would replace the whole value.
   refuse(['Content-Range'], 'is not supported: send the whole value');

@@ -1,8 +1,9 @@
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { nextTurn } from '@smalti/platform-node/internal';
 import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
+import { setHeader } from './responses.ts';
 
 /** The bytes that are hashed in one turn of the event loop. */
 const HASH_SLICE_BYTES = 1024 * 1024;
@@ -29,12 +30,21 @@ export interface Resource {
  * node and in every release.
  */
 export async function computeEtag(latin1: string): Promise<string> {
-  const hash = createHash('sha256');
+  // One call costs a quarter of a `Hash` object.
+  const hex =
+    latin1.length <= HASH_SLICE_BYTES
+      ? hash('sha256', Buffer.from(latin1, 'latin1'))
+      : await hashInSlices(latin1);
+  return `"${hex.slice(0, 32)}"`;
+}
+
+async function hashInSlices(latin1: string): Promise<string> {
+  const digest = createHash('sha256');
   for (let at = 0; at < latin1.length; at += HASH_SLICE_BYTES) {
     if (at > 0) await nextTurn();
-    hash.update(latin1.slice(at, at + HASH_SLICE_BYTES), 'latin1');
+    digest.update(latin1.slice(at, at + HASH_SLICE_BYTES), 'latin1');
   }
-  return `"${hash.digest('hex').slice(0, 32)}"`;
+  return digest.digest('hex');
 }
 
 /**
@@ -78,7 +88,7 @@ export function failedPrecondition(
  * @throws HttpError 412.
  */
 export function isNotModified(context: Context<HttpEnv>, etag: string): boolean {
-  context.header('etag', etag);
+  setHeader(context, 'etag', etag);
   const preconditions = parsePreconditions(context);
   const failed = preconditions === null ? null : failedPrecondition(preconditions, { exists: true, etag });
   if (failed === 'if-match') throw preconditionFailed('none');

@@ -1,6 +1,7 @@
 import type { HttpBindings } from '@hono/node-server';
 import type { Ticket } from '@smalti/node/internal';
 import type { Tenant } from '../shares/tenant.ts';
+import type { HttpConnection } from './http-connection.ts';
 import { HttpError } from './http-error.ts';
 
 /** The Node.js request and response that handlers receive. */
@@ -9,7 +10,7 @@ export interface HttpEnv {
   /**
    * `ticket` is set if the request was authenticated by one, and `tenant` if that ticket has a limited share.
    */
-  Variables: { ticket?: Ticket; tenant?: Tenant };
+  Variables: { connection: HttpConnection; ticket?: Ticket; tenant?: Tenant };
 }
 
 /**
@@ -39,6 +40,7 @@ export function decodeDotSegments(target: string): string {
  * @throws HttpError `BAD_KEY`.
  */
 export function decodeKey(encoded: string): string {
+  if (!/[%\u0080-\uffff]/.test(encoded)) return encoded;
   if (/%(?![0-9a-fA-F]{2})/.test(encoded)) {
     throw new HttpError(
       400,

@@ -1,38 +1,65 @@
 import type { Context } from 'hono';
-import { HttpError } from './http-error.ts';
+import { FREE_BYTES } from '../shares/reply-budget.ts';
+import { clientAborted, HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
+import { setHeader } from './responses.ts';
 
 /**
  * An oversized body is read and discarded up to this size, because most clients read no response until they
  * have sent the whole body.
  */
 const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
+/** A client makes progress with each part of this size, so that a trickle cannot keep room in the budget. */
+const PROGRESS_BYTES = 256 * 1024;
 
 /**
- * Reads a request's body, with or without a `content-length`. A missing body is empty.
+ * Reads a request's body, with or without a `content-length`. A missing body is empty. A large one waits for
+ * room in the node's budget, unless it is an admin call's.
  *
  * @throws HttpError `BODY_TOO_LARGE`. The body is discarded, and the connection stays open if possible.
  */
-export async function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<Buffer> {
-  const announced = Number(context.req.header('content-length') ?? 0);
-  if (announced > MAX_DISCARDED_BYTES) throw tooLargeToDrainError(context, maxBytes);
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  // A web stream is iterable on every supported Node.js, although its type does not declare that.
-  const body = context.req.raw.body as AsyncIterable<Uint8Array> | null;
-  for await (const chunk of body ?? []) {
-    bytes += chunk.length;
-    if (bytes > MAX_DISCARDED_BYTES) throw tooLargeToDrainError(context, maxBytes);
-    if (bytes > maxBytes) chunks.length = 0;
-    else chunks.push(chunk);
-  }
-  if (bytes > maxBytes) throw tooLargeError(maxBytes);
-  return Buffer.concat(chunks, bytes);
+export function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<Buffer> {
+  const { incoming } = context.env;
+  const connection = context.get('connection');
+  const announced = Number(incoming.headers['content-length'] ?? 0);
+  return new Promise((resolve, reject) => {
+    if (announced > MAX_DISCARDED_BYTES) throw tooLargeToDrainError(context, maxBytes);
+    if (incoming.destroyed) throw clientAborted();
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    let progressAt = PROGRESS_BYTES;
+    let hasRoom = context.req.path.startsWith('/admin/');
+    const onData = (chunk: Buffer): void => {
+      bytes += chunk.length;
+      if (bytes >= progressAt) {
+        progressAt = bytes + PROGRESS_BYTES;
+        connection.account.recordProgress();
+      }
+      if (bytes > MAX_DISCARDED_BYTES) {
+        incoming.off('data', onData).pause();
+        reject(tooLargeToDrainError(context, maxBytes));
+      } else if (Math.max(bytes, announced) > maxBytes) chunks.length = 0;
+      else {
+        chunks.push(chunk);
+        if (hasRoom || bytes <= FREE_BYTES || bytes === announced) return;
+        hasRoom = true;
+        incoming.pause();
+        connection.reserveBody(announced || maxBytes).then(() => incoming.resume(), reject);
+      }
+    };
+    incoming.on('data', onData);
+    incoming.on('error', () => reject(clientAborted()));
+    incoming.on('end', () => {
+      if (bytes > maxBytes) return reject(tooLargeError(maxBytes));
+      if (bytes > FREE_BYTES) connection.bodyArrived(bytes);
+      resolve(Buffer.concat(chunks.splice(0), bytes));
+    });
+  });
 }
 
 function tooLargeToDrainError(context: Context<HttpEnv>, maxBytes: number): HttpError {
   // Close the connection instead of reading the rest of the body.
-  context.header('connection', 'close');
+  setHeader(context, 'connection', 'close');
   return tooLargeError(maxBytes);
 }
 

@@ -4,7 +4,7 @@
  */
 import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
 import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core-internal';
-import { inputCodec, parseExactJson } from '@smalti/machine/internal';
+import { findLeaf, inputCodec, parseExactJson } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
@@ -15,6 +15,7 @@ import { badRequest, HttpError } from './http-error.ts';
 import type { KnownParts } from './known-parts.ts';
 import { CONSISTENCY_PARAMETERS, parseConsistency } from './parameters.ts';
 import type { HttpEnv } from './raw-path.ts';
+import { setHeader } from './responses.ts';
 
 interface AcceptedCall {
   readonly context: Context<HttpEnv>;
@@ -96,9 +97,9 @@ async function runQuery(
   { context, hooks, tenant, call, options }: AcceptedCall,
 ): Promise<Answer> {
   const handle = handleOf(context, await awaitGroup(service));
-  const { signal } = context.req.raw;
+  const { signal, hasRoom } = context.get('connection');
   const { ageMs } = await handle.query(READ_BARRIER, parseConsistency(context), { ...options, signal });
-  if (ageMs !== null) context.header('smalti-age-ms', String(ageMs));
+  if (ageMs !== null) setHeader(context, 'smalti-age-ms', String(ageMs));
   return await new Promise((resolve, reject) =>
     hooks.ask(
       call,
@@ -111,7 +112,8 @@ async function runQuery(
             at: outcome.at,
           });
       },
-      { source: handle, signal },
+      // An operator's query never waits for the budget.
+      { source: handle, signal, hasRoom: tenant && hasRoom },
     ),
   );
 }
@@ -131,14 +133,12 @@ export function parseInput(body: Uint8Array, revive = checkFinite): Uint8Array {
 
 /** Returns parsed JSON, unless one of its literals has overflowed to infinity. */
 function checkFinite(json: unknown): unknown {
-  for (const pending = [json]; pending.length > 0;) {
-    const value = pending.pop();
-    if (typeof value === 'number' && !Number.isFinite(value))
-      throw new RangeError(`a number is out of range, and would become ${value}: write it as a string`);
-    if (typeof value === 'object' && value !== null)
-      for (const each of Object.values(value)) pending.push(each);
-  }
-  return json;
+  const infinity = findLeaf(
+    json,
+    (leaf) => leaf === Number.POSITIVE_INFINITY || leaf === Number.NEGATIVE_INFINITY,
+  );
+  if (infinity === undefined) return json;
+  throw new RangeError(`a number is out of range, and would become ${infinity}: write it as a string`);
 }
 
 /** Gives the failure of a handler its status and its reason. Any other error is returned as it is. */

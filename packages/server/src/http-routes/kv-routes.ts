@@ -1,6 +1,5 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 import type { KvService } from '@smalti/node/internal';
-import { nextTurn } from '@smalti/platform-node/internal';
 import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
 import { parseSequence } from '../http-requests/client-sessions.ts';
@@ -17,14 +16,13 @@ import { CONSISTENCY_PARAMETERS, parseConsistency } from '../http-requests/param
 import { computeEtag, isNotModified, parsePreconditions } from '../http-requests/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { readBody } from '../http-requests/read-body.ts';
+import { sendEmpty, sendValue, setHeader } from '../http-requests/responses.ts';
 import type { Shares } from '../shares/shares.ts';
 import { checkedSet, throwIfNotStored } from './checked-put.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
 import { noSuchPath } from './route-catalogue.ts';
 
 export const KEY_PATH_PREFIX = '/kv/';
-/** A longer value is sent in pieces of this size. */
-const PIECE_BYTES = 256 * 1024;
 const WRITE_PARTS = { isConditional: true, repeat: 'session' } as const;
 
 /** `/kv/{key}`: raw bytes, linearizable by default, and conditional by ETag. */
@@ -36,71 +34,57 @@ export function kvRoutes(service: KvService, shares: Shares, maxValueBytes: numb
     return withShare(context, shares, share, () => write(context, service, key, command));
   };
 
-  app.use(`${KEY_PATH_PREFIX}*`, (context, next) => {
-    // The pattern also matches the path without its trailing slash.
-    return context.req.path.startsWith(KEY_PATH_PREFIX) ? next() : Promise.reject(noSuchPath());
-  });
+  // The pattern of keys would also match the path without its trailing slash.
+  app.all('/kv', () => Promise.reject(noSuchPath()));
 
-  app.get(`${KEY_PATH_PREFIX}*`, acceptsOnly({ parameters: CONSISTENCY_PARAMETERS }), async (context) => {
-    const key = parseKey(context);
-    const { signal } = context.req.raw;
-    const consistency = parseConsistency(context);
-    const handle = handleOf(context, await awaitGroup(service));
-    const answer = await withTracing(context, service, 'get', () =>
-      handle.query({ op: 'get', key }, consistency, { signal }),
-    );
-    const { result, at, ageMs } = answer;
-    setPositionHeaders(context, at);
-    if (ageMs !== null) context.header('smalti-age-ms', String(ageMs));
-    if (result.kind === 'error') throw wrongType();
-    if (result.kind !== 'value') throw unexpectedResult(result);
-    if (result.value === null) throw notFound();
-    if (isNotModified(context, await computeEtag(result.value))) return context.body(null, 304);
-    context.header('content-type', 'application/octet-stream');
-    // A HEAD response has no body from which to derive the length.
-    context.header('content-length', String(result.value.length));
-    if (result.value.length > PIECE_BYTES) return context.body(streamInPieces(result.value));
-    return context.body(Buffer.from(result.value, 'latin1'));
-  });
+  app.get(
+    `${KEY_PATH_PREFIX}*`,
+    acceptsOnly({ parameters: CONSISTENCY_PARAMETERS }, async (context) => {
+      const key = parseKey(context);
+      const { signal } = context.get('connection');
+      const consistency = parseConsistency(context);
+      const handle = handleOf(context, await awaitGroup(service));
+      const answer = await withTracing(context, service, 'get', () =>
+        handle.query({ op: 'get', key }, consistency, { signal }),
+      );
+      const { result, at, ageMs } = answer;
+      setPositionHeaders(context, at);
+      if (ageMs !== null) setHeader(context, 'smalti-age-ms', String(ageMs));
+      if (result.kind === 'error') throw wrongType();
+      if (result.kind !== 'value') throw unexpectedResult(result);
+      if (result.value === null) throw notFound();
+      if (isNotModified(context, await computeEtag(result.value))) return sendEmpty(context, 304);
+      return await sendValue(context, result.value);
+    }),
+  );
 
-  app.put(`${KEY_PATH_PREFIX}*`, acceptsOnly({ ...WRITE_PARTS, hasBody: true }), async (context) => {
-    const key = parseKey(context);
-    const value = (await readBody(context, maxValueBytes)).toString('latin1');
-    const plain = { when: 'always', expiry: 'never', get: false } as const;
-    throwIfNotStored(await writeInShare(context, key, { op: 'set', key, value, ...plain }));
-    context.header('etag', await computeEtag(value));
-    return context.body(null, 204);
-  });
+  app.put(
+    `${KEY_PATH_PREFIX}*`,
+    acceptsOnly({ ...WRITE_PARTS, hasBody: true }, async (context) => {
+      const key = parseKey(context);
+      const value = (await readBody(context, maxValueBytes)).toString('latin1');
+      const plain = { when: 'always', expiry: 'never', get: false } as const;
+      throwIfNotStored(await writeInShare(context, key, { op: 'set', key, value, ...plain }));
+      setHeader(context, 'etag', await computeEtag(value));
+      return sendEmpty(context, 204);
+    }),
+  );
 
-  app.delete(`${KEY_PATH_PREFIX}*`, acceptsOnly(WRITE_PARTS), async (context) => {
-    const key = parseKey(context);
-    const result = await writeInShare(context, key, { op: 'del', keys: [key] });
-    if (result.kind === 'integer' && result.value === 0) throw notFound();
-    return context.body(null, 204);
-  });
+  app.delete(
+    `${KEY_PATH_PREFIX}*`,
+    acceptsOnly(WRITE_PARTS, async (context) => {
+      const key = parseKey(context);
+      const result = await writeInShare(context, key, { op: 'del', keys: [key] });
+      if (result.kind === 'integer' && result.value === 0) throw notFound();
+      return sendEmpty(context, 204);
+    }),
+  );
 
   app.all(`${KEY_PATH_PREFIX}*`, (context) => {
-    context.header('allow', 'GET, HEAD, PUT, DELETE');
+    setHeader(context, 'allow', 'GET, HEAD, PUT, DELETE');
     throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a key supports GET, PUT and DELETE');
   });
   return app;
-}
-
-/**
- * Copies a piece of the value only when the socket can take it, so that many readers of a long value need
- * little memory.
- */
-function streamInPieces(value: string): ReadableStream<Uint8Array> {
-  let at = 0;
-  return new ReadableStream({
-    async pull(controller) {
-      // A fast client would otherwise get all pieces in one turn of the event loop.
-      await nextTurn();
-      controller.enqueue(Buffer.from(value.slice(at, at + PIECE_BYTES), 'latin1'));
-      at += PIECE_BYTES;
-      if (at >= value.length) controller.close();
-    },
-  });
 }
 
 /** Runs a write through the gateway, under the preconditions of its request. */
@@ -122,7 +106,7 @@ async function write(
   };
   if (preconditions === null)
     return await execute(command.op === 'set' ? checkedSet(command, isNumbered) : command);
-  const { signal } = context.req.raw;
+  const { signal } = context.get('connection');
   return await writeIf(preconditions, key, command, {
     machine: service.machine,
     isNumbered,

@@ -36,29 +36,33 @@ export function listingRoutes(service: KvService): Hono<HttpEnv> {
     parameters: readonly string[],
     read: (context: Context<HttpEnv>, from: PageSource) => Page<Listing> | Promise<Page<Listing>>,
   ): void => {
-    app.get(path, sameOriginOnly, acceptsOnly({ parameters: [...parameters, 'after'] }), async (context) => {
-      await checkWeakRead(context, service);
-      const [node, time] = [service.node.id, calendarTimeOf(service)];
-      const notices = staleStateNotices(service);
-      // An empty listing would hide a mistyped name.
-      const queue = binaryParameter(context, 'queue');
-      if (queue !== null && queueView(machine, queue).bytes === 0)
-        notices.push(notFoundText('queue', queue, 'smalti queues'));
-      const workers: PageSource['workers'] = async (queues) => {
-        const found = await askForWorkers(
-          service,
-          queues.map(({ name }) => name),
-        );
-        if (found.unreported.length > 0)
-          notices.push(
-            `The workers on ${found.unreported.join(', ')} are not counted: a node that is unreachable does not report them.`,
+    app.get(
+      path,
+      sameOriginOnly,
+      acceptsOnly({ parameters: [...parameters, 'after'] }, async (context) => {
+        await checkWeakRead(context, service);
+        const [node, time] = [service.node.id, calendarTimeOf(service)];
+        const notices = staleStateNotices(service);
+        // An empty listing would hide a mistyped name.
+        const queue = binaryParameter(context, 'queue');
+        if (queue !== null && queueView(machine, queue).bytes === 0)
+          notices.push(notFoundText('queue', queue, 'smalti queues'));
+        const workers: PageSource['workers'] = async (queues) => {
+          const found = await askForWorkers(
+            service,
+            queues.map(({ name }) => name),
           );
-        return found;
-      };
-      const page = await read(context, { machine, time, leadMs: machine.leadMs, workers });
-      context.header('cache-control', 'no-store');
-      return context.json({ node, time, notices, ...page });
-    });
+          if (found.unreported.length > 0)
+            notices.push(
+              `The workers on ${found.unreported.join(', ')} are not counted: a node that is unreachable does not report them.`,
+            );
+          return found;
+        };
+        const page = await read(context, { machine, time, leadMs: machine.leadMs, workers });
+        context.header('cache-control', 'no-store');
+        return context.json({ node, time, notices, ...page });
+      }),
+    );
   };
 
   list('/queues', [], (context, from) => queuePage(from, binaryParameter(context, 'after')));

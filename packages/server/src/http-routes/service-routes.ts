@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import { isBytes } from '@smalti/core/internal';
 import { type DefinedCall, serviceOf } from '@smalti/core-internal';
-import { encodeCall } from '@smalti/machine/internal';
+import { encodeCall, findLeaf } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
@@ -10,6 +10,7 @@ import { badRequest, HttpError } from '../http-requests/http-error.ts';
 import { acceptsOnly } from '../http-requests/known-parts.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { readBody } from '../http-requests/read-body.ts';
+import { sendJson } from '../http-requests/responses.ts';
 import { type Answer, CALL_PARTS, parseInput, runCall, withReason } from '../http-requests/service-calls.ts';
 import { requireService } from '../http-requests/service-requests.ts';
 import { transferMs } from '../shares/costs.ts';
@@ -36,28 +37,31 @@ export function serviceRoutes(service: NodeService, shares: Shares, maxBodyBytes
   const unlimited = new Tenant(shares, () => {});
 
   for (const { kind, plural } of CALL_KINDS) {
-    app.post(`/${plural}/:name`, acceptsOnly(CALL_PARTS[kind]), async (context) => {
-      const hooks = requireService(service);
-      const name = context.req.param('name');
-      const { ticket, tenant = unlimited } = context.var;
-      ticket?.authorizeCustom(plural, name);
-      const body = await readBody(context, maxBodyBytes);
-      const amounts = kind === 'command' ? { calls: 1, callBytes: body.length } : { httpQueries: 1 };
-      return await withShare(context, shares, amounts, async () => {
-        const sent = { name, input: tenant.timed(() => parseInput(body)) };
-        const origin = {
-          caller: ticket?.principal ?? null,
-          isLimited: tenant.isLimited,
-          via: 'http',
-        } as const;
-        const call = hooks.fromOutside(kind, decodeCall(service, plural, encodeCall(sent)), origin);
-        const answer = await runCall(service, kind, { context, hooks, tenant, call });
-        return sendAnswer(context, tenant, answer);
-      }).catch((error: unknown) => {
-        if (!(error instanceof SmaltiError)) throw error;
-        throw withReason(ticket === undefined ? error : hideException(error));
-      });
-    });
+    app.post(
+      `/${plural}/:name`,
+      acceptsOnly(CALL_PARTS[kind], async (context) => {
+        const hooks = requireService(service);
+        const name = context.req.param('name') ?? '';
+        const [ticket, tenant = unlimited] = [context.get('ticket'), context.get('tenant')];
+        ticket?.authorizeCustom(plural, name);
+        const body = await readBody(context, maxBodyBytes);
+        const amounts = kind === 'command' ? { calls: 1, callBytes: body.length } : { httpQueries: 1 };
+        return await withShare(context, shares, amounts, async () => {
+          const sent = { name, input: tenant.timed(() => parseInput(body)) };
+          const origin = {
+            caller: ticket?.principal ?? null,
+            isLimited: tenant.isLimited,
+            via: 'http',
+          } as const;
+          const call = hooks.fromOutside(kind, decodeCall(service, plural, encodeCall(sent)), origin);
+          const answer = await runCall(service, kind, { context, hooks, tenant, call });
+          return sendAnswer(context, tenant, answer);
+        }).catch((error: unknown) => {
+          if (!(error instanceof SmaltiError)) throw error;
+          throw withReason(ticket === undefined ? error : hideException(error));
+        });
+      }),
+    );
     app.all(`/${plural}/:name`, (context) => {
       requireService(service);
       context.header('allow', 'POST');
@@ -76,16 +80,22 @@ function decodeCall({ machine }: NodeService, codec: 'commands' | 'queries', byt
 }
 
 function sendAnswer(context: Context<HttpEnv>, tenant: Tenant, { result = null, at }: Answer): Response {
-  const text = tenant.timed(() => JSON.stringify({ result, index: at.index }, toJsonValue));
+  const text = tenant.timed(() => toJson({ result, index: at.index }));
   const { length } = text;
   const { incoming, outgoing } = context.env;
   tenant.charge(transferMs(length));
-  if (!incoming.socket.destroyed) {
+  if (tenant.isLimited && !incoming.socket.destroyed) {
     tenant.add('bodyBytes', length);
     outgoing.once('close', () => tenant.add('bodyBytes', -length));
   }
   setPositionHeaders(context, at);
-  return context.body(text, 200, { 'content-type': 'application/json' });
+  return sendJson(context, text);
+}
+
+/** A replacer makes `JSON.stringify` several times slower, so it is passed only if the answer needs it. */
+function toJson(answer: object): string {
+  const needsReplacer = findLeaf(answer, (leaf) => typeof leaf === 'bigint' || isBytes(leaf)) !== undefined;
+  return JSON.stringify(answer, needsReplacer ? toJsonValue : undefined);
 }
 
 function toJsonValue(_key: string, value: unknown): unknown {

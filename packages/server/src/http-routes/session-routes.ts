@@ -14,33 +14,36 @@ import { SESSION_SECRET_BYTES } from '../shares/holder-privacy.ts';
  */
 export function sessionRoutes(service: NodeService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
-  app.post('/sessions', acceptsOnly({ repeat: 'harmless' }), async (context) => {
-    const group = await awaitGroup(service);
-    const { ticket, tenant } = context.var;
-    if (ticket === undefined) return context.json({ session: await group.openSession() }, 201);
-    if (!ticket.mayWrite)
-      throw new HttpError(
-        403,
-        'DENIED',
-        'the ticket grants no commands, and queries need no client session',
-        'not-applied',
-      );
-    const waitMs = Math.ceil(tenant?.takeSession(1) ?? 0);
-    if (waitMs > 0) {
-      tenant?.takeSession(-1);
-      throw new HttpError(
-        503,
-        'OVERLOADED',
-        'too many client sessions were opened: reuse one',
-        'not-applied',
-        waitMs,
-      );
-    }
-    tenant?.charge(HANDSHAKE_MS);
-    const session = randomBytes(SESSION_SECRET_BYTES).toString('hex');
-    await group.openSession({ id: sessionIdOf(context, service, session) });
-    return context.json({ session }, 201);
-  });
+  app.post(
+    '/sessions',
+    acceptsOnly({ repeat: 'harmless' }, async (context) => {
+      const group = await awaitGroup(service);
+      const { ticket, tenant } = context.var;
+      if (ticket === undefined) return context.json({ session: await group.openSession() }, 201);
+      if (!ticket.mayWrite)
+        throw new HttpError(
+          403,
+          'DENIED',
+          'the ticket grants no commands, and queries need no client session',
+          'not-applied',
+        );
+      const waitMs = Math.ceil(tenant?.takeSession(1) ?? 0);
+      if (waitMs > 0) {
+        tenant?.takeSession(-1);
+        throw new HttpError(
+          503,
+          'OVERLOADED',
+          'too many client sessions were opened: reuse one',
+          'not-applied',
+          waitMs,
+        );
+      }
+      tenant?.charge(HANDSHAKE_MS);
+      const session = randomBytes(SESSION_SECRET_BYTES).toString('hex');
+      await group.openSession({ id: sessionIdOf(context, service, session) });
+      return context.json({ session }, 201);
+    }),
+  );
   app.all('/sessions', (context) => {
     context.header('allow', 'POST');
     throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'use POST to open a client session');

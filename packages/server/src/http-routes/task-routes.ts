@@ -32,31 +32,35 @@ type FoundTask = Awaited<ReturnType<SelectedTasks['page']>>['tasks'][number];
 export function taskRoutes(service: NodeService, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const parameters = [...TASK_FILTER_PARAMETERS, 'after', 'limit', 'timeout'];
-  app.get('/tasks', sameOriginOnly, acceptsOnly({ parameters }), async (context) => {
-    const limit = parseLimit(context, 'tasks');
-    const selected = selectTasks(context, service, parseTaskFilter(context));
-    const showsInputs = hasToken(context, token);
-    const now = (): number => service.group?.time ?? Date.now();
-    const { tasks, next } = await fillPage(
-      selected,
-      parseTextKey(context, 'after') ?? null,
-      limit,
-      (task) => ({
-        ...describeTask(task, now()),
-        ...(showsInputs && { input: toTagged(task.input) }),
-      }),
-    );
-    context.header('cache-control', 'no-store');
-    return context.json({
-      node: service.node.id,
-      time: now(),
-      notices: next !== null && tasks.length < limit ? [UNFINISHED_SEARCH] : [],
-      next: next === null ? null : encodeTextKey(next),
-      tasks,
-      taskHold: readTaskHold(service),
-      unhandledTasks: readUnhandledTasks(service),
-    } satisfies TaskListing);
-  });
+  app.get(
+    '/tasks',
+    sameOriginOnly,
+    acceptsOnly({ parameters }, async (context) => {
+      const limit = parseLimit(context, 'tasks');
+      const selected = selectTasks(context, service, parseTaskFilter(context));
+      const showsInputs = hasToken(context, token);
+      const now = (): number => service.group?.time ?? Date.now();
+      const { tasks, next } = await fillPage(
+        selected,
+        parseTextKey(context, 'after') ?? null,
+        limit,
+        (task) => ({
+          ...describeTask(task, now()),
+          ...(showsInputs && { input: toTagged(task.input) }),
+        }),
+      );
+      context.header('cache-control', 'no-store');
+      return context.json({
+        node: service.node.id,
+        time: now(),
+        notices: next !== null && tasks.length < limit ? [UNFINISHED_SEARCH] : [],
+        next: next === null ? null : encodeTextKey(next),
+        tasks,
+        taskHold: readTaskHold(service),
+        unhandledTasks: readUnhandledTasks(service),
+      } satisfies TaskListing);
+    }),
+  );
   return app;
 }
 

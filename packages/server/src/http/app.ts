@@ -3,8 +3,7 @@ import { serviceOf } from '@smalti/core-internal';
 import { Access, CALL_ERROR_CODES, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { dashboardRoutes } from '../dashboard/dashboard-routes.ts';
-import { guardCalls } from '../http-requests/cross-origin.ts';
-import { clientAborted, HttpError, STATUS, sendError, toHttpError } from '../http-requests/http-error.ts';
+import { HttpError, STATUS, sendError, toHttpError } from '../http-requests/http-error.ts';
 import { HTTP_ERROR_CATALOGUE } from '../http-requests/http-error-catalogue.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { ADMIN_KEYSPACE_PATHS, adminRoutes } from '../http-routes/admin/route-table.ts';
@@ -12,14 +11,13 @@ import { kvRoutes } from '../http-routes/kv-routes.ts';
 import { listingRoutes } from '../http-routes/listing-routes.ts';
 import { monitoringRoutes } from '../http-routes/monitoring-routes.ts';
 import { noSuchPath } from '../http-routes/route-catalogue.ts';
-import { isCallerPath, serviceRoutes } from '../http-routes/service-routes.ts';
+import { serviceRoutes } from '../http-routes/service-routes.ts';
 import { sessionRoutes } from '../http-routes/session-routes.ts';
 import { statusRoutes } from '../http-routes/status-routes.ts';
 import { taskRoutes } from '../http-routes/task-routes.ts';
 import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
-import { checkAccess } from './check-access.ts';
-import { enforceShare } from './enforce-share.ts';
+import { type AdmissionLimits, admitRequests, KEYSPACE_LISTING_PATHS } from './admit-requests.ts';
 
 /** The codes that an error response can have. The error counter starts at 0 for each of them. */
 const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
@@ -29,20 +27,7 @@ const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
   ...(['CHECKPOINT_FAILED', 'NOT_BLANK', 'ALREADY_BORN'] satisfies ErrorCode[]),
 ]);
 
-const KEYSPACE_PATHS = [
-  '/kv/*',
-  '/sessions',
-  '/page/keys',
-  '/page/key',
-  '/queues',
-  '/queues/attention',
-  '/jobs',
-  '/batches',
-  '/schedules',
-  '/stored-schedules',
-  '/locks',
-  ...ADMIN_KEYSPACE_PATHS,
-];
+const KEYSPACE_PATHS = ['/kv/*', '/sessions', ...KEYSPACE_LISTING_PATHS, ...ADMIN_KEYSPACE_PATHS];
 
 function noKeyspaceError({ machine }: NodeService): HttpError {
   const hint =
@@ -55,29 +40,15 @@ function noKeyspaceError({ machine }: NodeService): HttpError {
 export function createApp(
   service: NodeService,
   logger: Logger,
-  {
-    maxValueBytes,
-    adminToken,
-    allowedOrigins = [],
-  }: {
-    readonly maxValueBytes: number;
-    readonly adminToken: string | null;
-    readonly allowedOrigins?: readonly string[];
-  },
+  limits: AdmissionLimits,
   access = new Access(),
   shares = new Shares(processClock),
 ): Hono<HttpEnv> {
+  const { maxValueBytes, adminToken } = limits;
   const app = new Hono<HttpEnv>({ getPath: rawPath });
-  const callGuard = guardCalls(allowedOrigins);
-  app.use((context, next) => {
-    const { path } = context.req;
-    return path === '/sessions' || isCallerPath(service, path) ? callGuard(context, next) : next();
-  });
-  app.use(checkAccess(service, access, adminToken));
-  if (usesKeyspace(service) || serviceOf(service.machine) !== undefined) {
-    app.use(enforceShare(service, shares, maxValueBytes));
+  app.use(admitRequests(service, logger, limits, access, shares));
+  if (usesKeyspace(service) || serviceOf(service.machine) !== undefined)
     app.route('/', sessionRoutes(service));
-  }
   app.route('/', serviceRoutes(service, shares, maxValueBytes));
   if (usesKeyspace(service)) {
     app.route('/', kvRoutes(service, shares, maxValueBytes));
@@ -97,10 +68,6 @@ export function createApp(
   };
   app.notFound((context) => refuse(context, noSuchPath()));
   app.onError((error, context) => {
-    // The client disconnected during the request. That is not a server error, and the response is never
-    // received.
-    if (context.req.raw.signal.aborted && 'code' in error && error.code === 'ECONNRESET')
-      return sendError(context, clientAborted());
     const answer = toHttpError(error);
     if (answer.code === 'INTERNAL') logger.error('a request failed', { path: context.req.path, error });
     return refuse(context, answer);

@@ -1,6 +1,6 @@
 import type { SmaltiError } from '@smalti/core';
 import { type Access, type NodeService, Ticket } from '@smalti/node/internal';
-import type { Context, MiddlewareHandler } from 'hono';
+import type { Context } from 'hono';
 import { isAdminToken } from '../http-requests/admin-token.ts';
 import { HttpError } from '../http-requests/http-error.ts';
 import type { HttpEnv } from '../http-requests/raw-path.ts';
@@ -22,18 +22,18 @@ export function checkAccess(
   service: NodeService,
   access: Access,
   adminToken: string | null,
-): MiddlewareHandler<HttpEnv> {
-  return async (context, next) => {
+): (context: Context<HttpEnv>) => Promise<void> {
+  return async (context) => {
     const { socket, headers } = context.env.incoming;
     // Only these headers have the host that the server supplies for HTTP/1.0.
     const { host = '' } = headers;
     const isKeptOut = access.keepsOut(socket.remoteAddress);
     const isOpen = !access.needsPassword && !isKeptOut && access.servesHost(host);
     const { method, path } = context.req;
-    if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return await next();
+    if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return;
     const authorization = context.req.header('authorization') ?? '';
     const given = passwordIn(authorization);
-    if (given !== null && (access.isPassword(given) || isAdminToken(given, adminToken))) return await next();
+    if (given !== null && (access.isPassword(given) || isAdminToken(given, adminToken))) return;
     if (!access.needsPassword) throw isKeptOut ? protectedModeError() : foreignHostError(host);
     let why = given === null ? 'is missing' : 'is wrong';
     if (given !== null && access.tickets !== null && BEARER.test(authorization)) {
@@ -43,7 +43,7 @@ export function checkAccess(
       if (ticket instanceof Ticket) {
         if (!isCallerPath(service, path)) authorize(context, ticket);
         context.set('ticket', ticket);
-        return await next();
+        return;
       }
       if (ticket.code !== 'DENIED') throw ticket;
       why += `, or ${ticket.message.replace(/:.*/s, '')}`;

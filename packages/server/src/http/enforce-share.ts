@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { type NodeService, type Ticket, usesKeyspace } from '@smalti/node/internal';
-import type { Context, MiddlewareHandler } from 'hono';
+import type { Context } from 'hono';
 import { awaitShare, overloadedError } from '../http-requests/await-share.ts';
 import type { HttpEnv } from '../http-requests/raw-path.ts';
 import { parseKey } from '../http-routes/kv-routes.ts';
@@ -16,7 +16,7 @@ export function enforceShare(
   service: NodeService,
   shares: Shares,
   maxValueBytes: number,
-): MiddlewareHandler<HttpEnv> {
+): (context: Context<HttpEnv>, ticket: Ticket) => Promise<void> {
   const tenants = new WeakMap<Socket, Tenant>();
   const { gateway } = service;
 
@@ -55,9 +55,7 @@ export function enforceShare(
     return result.kind === 'integer' ? Number(result.value) : 0;
   };
 
-  return async (context, next) => {
-    const ticket = context.get('ticket');
-    if (ticket?.isLimited !== true) return await next();
+  return async (context, ticket) => {
     const tenant = tenantOf(context, ticket);
     context.set('tenant', tenant);
     const isFree = () => tenant.hasTime && tenant.hasCapacity('bodyBytes');
@@ -69,6 +67,5 @@ export function enforceShare(
       tenant.add('bodyBytes', bytes);
       context.env.outgoing.once('close', () => tenant.add('bodyBytes', -bytes));
     });
-    return await next();
   };
 }

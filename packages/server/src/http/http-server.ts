@@ -1,7 +1,8 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { getRequestListener } from '@hono/node-server';
+import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import type { Logger } from '@smalti/core';
+import { InFlightMap } from '@smalti/core-internal';
 import {
   Access,
   boundAddress,
@@ -81,7 +82,13 @@ export class HttpServer {
       ticketSharePercent: served.ticketSharePercent,
     });
     const app = createApp(service, logger, served, access, shares);
-    const listener = getRequestListener(app.fetch, {
+    // The listener would answer again if the host has replaced the global `Response`, so it gets none for a
+    // request that its route has answered.
+    const fetch = async (request: Request, env: object): Promise<Response> => {
+      const response = await app.fetch(request, env);
+      return (env as HttpBindings).outgoing.headersSent ? new Promise(() => {}) : response;
+    };
+    const listener = getRequestListener(fetch, {
       overrideGlobalObjects: false,
       errorHandler: badTargetResponse,
     });
@@ -201,7 +208,7 @@ function tlsRequiredResponse(): string {
  * Clients then use a new connection for their next request, and no request is cut off midway.
  */
 class ResponseDrain {
-  readonly #inFlight = new Set<ServerResponse>();
+  readonly #inFlight = new InFlightMap<ServerResponse, true>();
   readonly #closingSockets = new WeakSet<Socket>();
   #isDraining = false;
 
@@ -211,8 +218,8 @@ class ResponseDrain {
    */
   register(response: ServerResponse): boolean {
     if (this.#closingSockets.has(response.req.socket)) return false;
-    this.#inFlight.add(response);
-    response.once('close', () => this.#inFlight.delete(response));
+    this.#inFlight.set(response, true);
+    response.on('close', () => this.#inFlight.delete(response));
     if (this.#isDraining) this.#closeAfter(response);
     return true;
   }
@@ -220,7 +227,7 @@ class ResponseDrain {
   /** Makes each response from now on the last of its connection. */
   beginDrain(): void {
     this.#isDraining = true;
-    for (const response of this.#inFlight) this.#closeAfter(response);
+    for (const response of this.#inFlight.keys()) this.#closeAfter(response);
   }
 
   #closeAfter(response: ServerResponse): void {

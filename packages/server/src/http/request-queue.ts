@@ -11,26 +11,21 @@ type Listener = (request: IncomingMessage, response: ServerResponse) => void;
  * the requests concurrently would buffer all responses for a client that does not read.
  */
 export function serializeRequests(listener: Listener): Listener {
-  /** The queued requests of each connection that has a request in flight. */
+  /** The requests of each connection. The first is in flight. */
   const queues = new WeakMap<Socket, (() => void)[]>();
-  const next = (socket: Socket): void => {
-    const begin = socket.destroyed ? undefined : queues.get(socket)?.shift();
-    if (begin === undefined) queues.delete(socket);
-    else begin();
-  };
   return (request, response) => {
     const { socket } = request;
     // This request arrived together with the one that exceeded the limit.
     if (socket.destroyed) return;
+    const queue = queues.getOrInsert(socket, []);
     const begin = (): void => {
-      response.once('close', () => next(socket));
+      response.on('close', () => {
+        queue.shift();
+        if (!socket.destroyed) queue[0]?.();
+      });
       listener(request, response);
     };
-    const queue = queues.get(socket);
-    if (queue === undefined) {
-      queues.set(socket, []);
-      begin();
-    } else if (queue.length < MAX_WAITING) queue.push(begin);
-    else socket.destroy();
+    if (queue.length > MAX_WAITING) socket.destroy();
+    else if (queue.push(begin) === 1) begin();
   };
 }

@@ -88,6 +88,12 @@ export class ReplyQueue {
     return this.#slots[this.#head]?.stream ?? null;
   }
 
+  /** True if {@link take} would return the next reply. */
+  get isNextReady(): boolean {
+    const slot = this.#slots[this.#head];
+    return slot !== undefined && slot.text !== null && slot.stream === null;
+  }
+
   /** True while a streamed reply is sent or waits. */
   get hasStreams(): boolean {
     return this.#streams.size > 0;
@@ -174,12 +180,14 @@ export class ReplyQueue {
   /**
    * Removes and concatenates the replies that are ready, until the text has `enough` bytes. It is empty if
    * none is ready.
+   * @param maxReplyBytes stops before a longer reply.
    */
-  take(enough: number): string {
+  take(enough: number, maxReplyBytes = Number.POSITIVE_INFINITY): string {
     let text = '';
     while (text.length < enough) {
       const slot = this.#slots[this.#head];
       if (slot === undefined || slot.text === null || slot.stream !== null) break;
+      if (slot.text.length > maxReplyBytes) break;
       text += slot.text;
       this.#bytes -= slot.bytes;
       if (slot.pushed) this.#pushedBytes -= slot.held;

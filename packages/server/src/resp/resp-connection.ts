@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import { clearTimeout, performance, setTimeout, type Timeout } from '@smalti/platform-node/internal';
+import type { ClientMemory, MemoryHolder } from '../shares/client-memory.ts';
+import { FREE_BYTES, type ReplyAccount, type ReplyBudget, type ReplyHolder } from '../shares/reply-budget.ts';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
-import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import { changesProtocol } from './commands/connection.ts';
 import type { ClientLink } from './context/client-link.ts';
 import type { ClientCall } from './context/command.ts';
@@ -36,8 +37,11 @@ export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
  * One client connection. Requests start as they are read, and are answered in order. Reading pauses while too
  * many are in flight or the socket's write buffer is full, except for {@link READ_AHEAD_AFTER_MS}.
  */
-export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder, ClientLink {
+export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder, ReplyHolder, ClientLink {
   readonly state: ConnectionState;
+  readonly subject = null;
+  /** The snapshots of streamed replies have their own limits. */
+  readonly keepsOldData = false;
   /** The number of requests started. */
   commands = 0;
   bytesRead = 0;
@@ -47,6 +51,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   readonly #limits: RespLimits;
   readonly #flusher: TurnFlusher;
   readonly #clientMemory: ClientMemory;
+  readonly #account: ReplyAccount;
   readonly #logger: Logger;
   #stallTimer: Timeout | undefined;
   /** The memory use last reported to `ClientMemory`. */
@@ -87,10 +92,12 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     limits: RespLimits,
     flusher: TurnFlusher,
     memory: ClientMemory,
+    budget: ReplyBudget,
     logger: Logger,
   ) {
     this.#logger = logger;
     this.#clientMemory = memory;
+    this.#account = budget.open(this);
     this.state = createState(this);
     this.#socket = socket;
     this.#limits = limits;
@@ -102,6 +109,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       if (this.#isClosing) return;
       this.bytesRead += chunk.length;
       this.receivedAt = performance.now();
+      // Such a client reads nothing until it has sent its whole pipeline.
+      if (this.#readsAhead) this.#account.recordProgress();
       this.state.batcher.onData();
       this.#parser.push(chunk, this.#readsAhead);
       this.#runRequests();
@@ -109,6 +118,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     socket.on('drain', () => {
       this.#isSocketFull = false;
       this.#clearTimers();
+      this.#account.update(0);
       this.flush();
     });
     // The client has half-closed the connection, and still gets its outstanding replies.
@@ -124,6 +134,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#replies.close();
       this.#clearTimers();
       this.#reportMemory(0);
+      this.#account.close();
     });
   }
 
@@ -151,7 +162,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     if (this.#socket.destroyed) return 0;
     const { transaction, subscriptions } = this.state;
     const ofState = transaction.held + (subscriptions?.held ?? 0);
-    return this.#parser.held + this.#replies.held + ofState + this.#socket.writableLength;
+    const unbudgetedBytes = this.#isSocketFull ? 0 : this.#socket.writableLength;
+    return this.#parser.held + this.#replies.held + ofState + unbudgetedBytes;
   }
 
   /**
@@ -230,6 +242,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   destroy(): void {
     this.#socket.destroy();
     this.#reportMemory(0);
+    this.#account.close();
   }
 
   watchSnapshot({ source }: StreamedReply): () => void {
@@ -258,7 +271,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     this.#isFlushDue = false;
     if (this.#hasEnded || this.#socket.destroyed) return;
     while (!this.#isSocketFull && !this.#isProbing) {
-      const text = this.#replies.take(WRITE_BYTES);
+      const text = this.#takeAllowedReplies();
       if (text === '') break;
       if (this.#readerProbe?.isNeeded) void this.#readerProbe.run(text, (rest) => this.#endProbe(rest));
       else this.#write(text);
@@ -275,6 +288,19 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     if (last && this.#replies.length === 0 && !this.#isProbing) this.#end();
   }
 
+  /** Queued replies share their values with the state, and are copied only when they are written. */
+  #takeAllowedReplies(): string {
+    if (!this.#replies.isNextReady) return '';
+    if (this.#account.admit(Number.POSITIVE_INFINITY, this.#resume)) return this.#replies.take(WRITE_BYTES);
+    return this.#replies.take(FREE_BYTES, FREE_BYTES);
+  }
+
+  /** Takes this connection's turn at once, before the budget offers its room to the next connection. */
+  readonly #resume = (): void => {
+    if (this.#replies.nextStream !== null && !this.#isSocketFull) this.#sendPiece();
+    else this.flush();
+  };
+
   get #isProbing(): boolean {
     return this.#readerProbe?.isRunning === true;
   }
@@ -287,8 +313,11 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   #write(text: string): void {
     this.#hasRepliedInDrain = this.#isDraining;
     this.bytesWritten += text.length;
+    this.#account.countProduced(text.length);
     this.#isSocketFull = !this.#socket.write(text, 'latin1');
-    if (this.#isSocketFull) this.#readAheadTimer ??= setTimeout(() => this.#readAhead(), READ_AHEAD_AFTER_MS);
+    if (!this.#isSocketFull) return;
+    this.#readAheadTimer ??= setTimeout(() => this.#readAhead(), READ_AHEAD_AFTER_MS);
+    this.#account.update(this.#socket.writableLength);
   }
 
   #continueStreams(): void {
@@ -298,6 +327,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   readonly #sendPiece = (): void => {
     if (this.#socket.destroyed || this.#isProbing) return;
+    if (!this.#account.admit(Number.POSITIVE_INFINITY, this.#resume)) return;
     try {
       const piece = this.#replies.takePiece();
       if (piece !== '') this.#write(piece);

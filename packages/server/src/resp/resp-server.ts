@@ -13,11 +13,13 @@ import {
 } from '@smalti/node/internal';
 import { clearTimeout, performance, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 import { largeCommandBytes } from '@smalti/raft';
+import { ClientMemory, Evictor } from '../shares/client-memory.ts';
+import { processClock } from '../shares/process-clock.ts';
+import { type ReplyBudget, replyBudgetOf } from '../shares/reply-budget.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { refuseConnection } from '../sockets/refuse-connection.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { WriteBatcher } from './batching/write-batcher.ts';
-import { ClientMemory } from './client-memory.ts';
 import { CommandStats } from './context/command-stats.ts';
 import { ConnectionState, type ServerState, type Traffic } from './context/connection-state.ts';
 import { HttpWarning } from './context/http-warning.ts';
@@ -48,6 +50,9 @@ const TLS_REQUIRED_REPLY = failure(
   'ERR this port accepts only TLS connections: use a rediss:// URL, or redis-cli --tls',
 );
 
+const MEMORY_WARNING =
+  'closing client connections: their pending requests, transactions and unread messages together exceed maxClientBytes';
+
 const TRAFFIC_COUNTERS = ['commands', 'bytesRead', 'bytesWritten'] as const;
 
 /** The Redis server of a node, for RESP2 and RESP3. */
@@ -76,6 +81,7 @@ export class RespServer implements ServerState {
   readonly #flusher = new TurnFlusher();
   readonly #connections = new Set<RespConnection>();
   readonly #clientMemory: ClientMemory;
+  readonly #replyBudget: ReplyBudget;
   #closePromise: Promise<void> | null = null;
   #totalConnections = 0;
   #refusedCount = 0;
@@ -107,7 +113,9 @@ export class RespServer implements ServerState {
     this.waitQueues = new WaitQueues(service, this.broker.remoteWaiters);
     this.writeBatcher = new WriteBatcher(service, this.#limits);
     this.#descriptorReserve = new DescriptorReserve(logger);
-    this.#clientMemory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);
+    const evictor = new Evictor(MEMORY_WARNING, logger, processClock);
+    this.#clientMemory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, evictor);
+    this.#replyBudget = replyBudgetOf(service, logger);
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
     const serve = (socket: Socket): void => this.serve(socket);
     this.#tlsAcceptor = tls === null ? null : new TlsAcceptor(tls, { serve, refusal: TLS_REQUIRED_REPLY });
@@ -273,6 +281,7 @@ export class RespServer implements ServerState {
       this.#limits,
       this.#flusher,
       this.#clientMemory,
+      this.#replyBudget,
       this.#logger,
     );
     const { state } = connection;

@@ -80,11 +80,11 @@ it.each([
   ['the largest connection of the largest subject', [120, 90, 100, 95], [false, false, true, false]],
   ['a client with the password if the holders have little', [350, 10, 20, 25], [true, false, false, false]],
 ])('drops %s when the buffers are full', async (_, sizes, dropped) => {
+  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(8 * 400 * KIB);
   const { connect } = await serve();
   const clients = [];
   for (const credential of [{ password: PASSWORD }, ticketOf('ada'), ticketOf('ada'), ticketOf('bob')])
     clients.push(await connect(credential));
-  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(8 * 400 * KIB);
   for (const [at, client] of clients.entries()) await client.hold((sizes[at] as number) * KIB);
   expect(clients.map(({ served }) => served.destroyed)).toEqual(dropped);
 });

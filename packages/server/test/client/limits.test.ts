@@ -92,12 +92,6 @@ describe('the limits of a connection', () => {
     expect((await client.next()).closing?.message).toMatch(/more than 1024 lease renewals/);
   });
 
-  it('end it when 64 MiB of replies are unread', async () => {
-    const client = await RawClient.connect();
-    client.unsentBytes = 65 * MIB;
-    expect(outcomeOf(await client.ask({ reach: 0 }))).toBe('closing OVERLOADED');
-  });
-
   it('refuse a result that repeats one value beyond the limit of an answer', async () => {
     await member.calls.execute(set('large', 'v'.repeat(MIB)) as KvCommand);
     const client = await RawClient.connect();

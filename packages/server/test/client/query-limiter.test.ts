@@ -38,11 +38,11 @@ function createNode(machine: object) {
     const { name } = query as { name: string };
     while (name === 'spin');
     if (name === 'slow') now += 60_000;
-    Reflect.get(query as object, BEFORE_READ)();
+    Reflect.get(query as object, BEFORE_READ)?.();
     return name.length;
   }
   const watchdog = vi.fn(vmWatchdog);
-  const limiter = QueryLimiter.create({
+  const limiter = new QueryLimiter({
     service: { machine, checkedMachine } as never,
     group: {
       query: async (query: GuardedQuery) => query.run(ask),
@@ -56,18 +56,17 @@ function createNode(machine: object) {
     const outcomes = names.map(
       (name) =>
         new Promise<QueryOutcome>((settle) =>
-          limiter?.add({ query: { name }, index, mayRun: () => true, settle }),
+          limiter.add({ query: { name }, index, mayRun: () => true, settle }),
         ),
     );
-    limiter?.runDue();
+    limiter.runDue();
     return Promise.all(outcomes);
   }
   return { ...checkedMachine, limiter, logger, watchdog, run };
 }
 
-it('hand-written code is not terminated by default', async () => {
-  expect(createNode(HAND_WRITTEN).limiter).toBeNull();
-  const { run, watchdog } = createNode(WRAPPER);
+it.each([HAND_WRITTEN, WRAPPER])('hand-written code is not terminated by default', async (machine) => {
+  const { run, watchdog } = createNode(machine);
   expect(await run(['a', 'ab'])).toEqual([answer(1), answer(2)]);
   expect(watchdog).not.toHaveBeenCalled();
 });
@@ -113,12 +112,7 @@ it('the watchdog passes on an exception', () => {
 
 it('a due query fails if an installed checkpoint may contain the next write of its connection', () => {
   const { limiter } = createNode(DEFINED);
-  const queries = new LimitedQueries(
-    limiter as QueryLimiter,
-    { wake() {} } as never,
-    {} as never,
-    {} as never,
-  );
+  const queries = new LimitedQueries(limiter, { wake() {} } as never, {} as never, {} as never);
   const outcomes: QueryOutcome[] = [];
   const add = () => queries.add({ name: 'a' }, { weak: false } as never, (outcome) => outcomes.push(outcome));
   const [firstBarrier, secondBarrier] = [add(), add()];

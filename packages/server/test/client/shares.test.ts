@@ -424,7 +424,7 @@ describe('an HTTP request', () => {
     const shared = sharedEndpoint();
     const options = { maxValueBytes: 1_024, adminToken: null };
     const app = createApp(member, silentLogger, options, shared.endpoint.access, shared.shares);
-    const server = createServer(getRequestListener(app.fetch));
+    const server = createServer(getRequestListener(app.fetch, { overrideGlobalObjects: false }));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => void server.close());
     const ask = async (subject: string, method: string, key: string, body?: string) => {

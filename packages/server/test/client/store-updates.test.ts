@@ -238,7 +238,7 @@ describe('an update', () => {
     expect(page.hooks.stats().liveQueries).toBe(2);
   });
 
-  it('counts its held results as memory, and may exceed the limit on unread replies', async () => {
+  it('counts its held results as memory, and sends them to a congested connection too', async () => {
     const page = await connect();
     await page.show('a', 'b', 'c');
     page.pause();
@@ -248,23 +248,22 @@ describe('an update', () => {
     const finishNext = () => page.runs.shift()?.[1](answer, 0);
     finishNext();
     finishNext();
-    expect(page.client.connection.heldBytes).toBeGreaterThan(2 * MIB);
+    expect(page.client.connection.account.reserved).toBeGreaterThan(2 * MIB);
     page.client.unsentBytes = 63 * MIB;
     finishNext();
     const { frames } = page.client;
     await vi.waitUntil(() => page.client.frames > frames, WAIT);
     page.client.unsentBytes = 0;
     expect(await page.settle()).toEqual([[...[...'abc'].map((key) => `${key} has ${MIB} bytes`), 'set']]);
-    expect(page.client.connection.heldBytes).toBe(0);
+    expect(page.client.connection.account.reserved).toBe(0);
   });
 
   it('does not start while the connection is congested', async () => {
     const page = await connect();
     await page.show('a');
     page.pause();
-    // This socket reports each frame as written, so a congested connection never comes to rest.
-    page.client.unsentBytes = MIB;
     page.set({ a: 1 });
+    page.client.unsentBytes = MIB;
     await vi.waitUntil(() => page.timers.size > 0, WAIT);
     expect(page.runs).toEqual([]);
     page.client.unsentBytes = 0;

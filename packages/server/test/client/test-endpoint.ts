@@ -11,7 +11,7 @@ import { SmaltiError, silentLogger, type TicketClaims, type TicketGrants } from 
 import { Access, openMember } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { beforeAll, onTestFinished } from 'vitest';
-import { ClientConnection, type ClientContext, Shares } from '../../src/internal.ts';
+import { ClientConnection, type ClientContext, ReplyBudget, Shares } from '../../src/internal.ts';
 import { isQuery, type Operation } from './random-operations.ts';
 
 export const PASSWORD = 'a password';
@@ -60,6 +60,7 @@ export function testEndpoint(): ClientContext & { wallMs: number } {
     maxCommandBytes: MAX_COMMAND_BYTES,
     limitedRenewals: member.calls,
     shares: new Shares(nodeClock),
+    replyBudget: new ReplyBudget({ clock: nodeClock, logger: silentLogger, gateway: member.gateway }),
     inputChecker: null,
     serviceHooks: null,
     observers: new Observers({
@@ -84,8 +85,6 @@ export class RawClient {
   diverged = false;
   /** The node's ability to serve, as the last frame reported it. */
   health = { online: false, stalled: false };
-  /** The bytes that the node believes to be unsent. */
-  unsentBytes = 0;
   /** The watches that the last frame reported as caught up. */
   caughtUp: readonly number[] = [];
   /** True while the node does not read the socket. */
@@ -94,6 +93,7 @@ export class RawClient {
   frames = 0;
   sequence = 0;
   onFrame: ((replies: readonly Reply[]) => void) | null = null;
+  #unsentBytes = 0;
   #lastId = 100;
   readonly #waiters: (() => void)[] = [];
 
@@ -125,6 +125,16 @@ export class RawClient {
       defer: (work) => void setImmediate(work),
     });
     onTestFinished(() => this.connection.closed());
+  }
+
+  /** The bytes that the node believes to be unsent. */
+  get unsentBytes(): number {
+    return this.#unsentBytes;
+  }
+
+  set unsentBytes(bytes: number) {
+    this.#unsentBytes = bytes;
+    this.connection.wake();
   }
 
   /** Connects with a ticket, or else with the password. Resolves after the welcome or the refusal. */

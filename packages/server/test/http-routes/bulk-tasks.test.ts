@@ -21,7 +21,7 @@ async function cancelAll(change: SelectedTasks['change'], query = '') {
   });
   const url = `/admin/tasks/cancel-all?name=mail${query}`;
   const request = { method: 'POST', headers: { authorization: `Bearer ${TOKEN}` } };
-  const response = await app.request(url, request, { incoming: { url, socket: {} } });
+  const response = await app.request(url, request, { incoming: { url, headers: {}, socket: {} } });
   return { body: await response.json(), audited: recordOrder.mock.calls.map(([entry]) => entry) };
 }
 

@@ -1,7 +1,7 @@
 import { type Logger, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ClientMemory } from '../../src/resp/client-memory.ts';
 import { RespServer } from '../../src/resp/resp-server.ts';
+import { ClientMemory, Evictor } from '../../src/shares/client-memory.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 
@@ -12,7 +12,7 @@ describe('the total memory of clients', () => {
     let now = 0;
     const ended: string[] = [];
     const holders = [30, 50, 40].map((held, i) => {
-      const holder = { client: `c${i}`, held, destroy: () => {} };
+      const holder = { client: `c${i}`, subject: null, held, destroy: () => {} };
       holder.destroy = () => {
         ended.push(holder.client);
         const { held: before } = holder;
@@ -21,7 +21,7 @@ describe('the total memory of clients', () => {
       };
       return holder;
     });
-    const memory = new ClientMemory(100, holders, logger, () => now);
+    const memory = new ClientMemory(100, holders, new Evictor('full', logger, { now: () => now }));
     for (const { held } of holders) memory.changed(held);
     expect(ended).toEqual(['c1']);
     Object.assign(holders[0] as object, { held: 70 });

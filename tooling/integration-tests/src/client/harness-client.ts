@@ -6,7 +6,7 @@ import { SmaltiError, silentMeter } from '@smalti/core';
 import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { Access, Gateway, type NodeService, TopicBroker, WorkerCounts } from '@smalti/node/internal';
 import { CheckedMachine } from '@smalti/raft/internal';
-import { ClientConnection, type ClientContext, Shares } from '@smalti/server/internal';
+import { ClientConnection, type ClientContext, ReplyBudget, Shares } from '@smalti/server/internal';
 import type { SimNode } from '@smalti/simulator';
 
 /**
@@ -82,6 +82,7 @@ export function connectClient(member: HarnessMember): RemoteBackend {
     queryLimiter: null,
     openConnections: new Set(),
     shares: new Shares(nodeClock),
+    replyBudget: new ReplyBudget({ clock: nodeClock, logger, gateway }),
   };
   const connection = new Connection(
     { clock, random, logger, dial: (_, events) => fakeSocketTo(endpoint, soon, events) },

@@ -33,8 +33,12 @@ export function adminRoutes(service: NodeService, token: string | null, deps: Ad
   const serve = <Service>(routes: readonly AdminRoute<Service>[], served: Service): void => {
     for (const route of routes) {
       const { method, path, handle, parameters = [] } = route;
-      const guard = acceptsOnly({ ...route, parameters: [...parameters, 'timeout'] });
-      app.on(method, toHonoPattern(path), guard, (context) => handle(context, served, deps));
+      const known = { ...route, parameters: [...parameters, 'timeout'] };
+      app.on(
+        method,
+        toHonoPattern(path),
+        acceptsOnly(known, (context) => handle(context, served, deps)),
+      );
     }
   };
   const readable = CLUSTER_ROUTES.filter(({ needs }) => needs === 'password');

@@ -1,0 +1,104 @@
+import { once } from 'node:events';
+import { getRequestListener } from '@hono/node-server';
+import { silentLogger } from '@smalti/core';
+import { processHeap } from '@smalti/node/internal';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { HttpServer } from '../../src/http/http-server.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
+import { ReplyAccount, replyBudgetOf } from '../../src/shares/reply-budget.ts';
+import { FakeGroup, fakeService } from '../support/fake-group.ts';
+import { RawClient } from '../support/raw-client.ts';
+
+const adminToken = 't'.repeat(32);
+const [MEDIUM, LARGE] = ['m'.repeat(100_000), 'l'.repeat(1_000_000)];
+const WAIT = { interval: 1, timeout: 10_000 };
+
+/** Starts both servers of a node whose budget other connections have used up, until `release`. */
+async function serveAtHardLimit() {
+  const service = fakeService(new FakeGroup());
+  const [http, resp] = [
+    new HttpServer(service, silentLogger, { adminToken }),
+    new RespServer(service, silentLogger),
+  ];
+  const [httpPort, respPort] = [await http.listen('127.0.0.1:0'), await resp.listen('127.0.0.1:0')];
+  const call = (path: string, init?: RequestInit) => fetch(`http://127.0.0.1:${httpPort}${path}`, init);
+  for (const [key, body] of Object.entries({ small: 's', medium: MEDIUM, large: LARGE }))
+    await call(`/kv/${key}`, { method: 'PUT', body });
+  const budget = replyBudgetOf(service, silentLogger);
+  const other = budget.open({ client: '', subject: null, keepsOldData: false, destroy() {} });
+  other.update(0, Math.ceil(processHeap.limit / 4));
+  const admit = vi.spyOn(ReplyAccount.prototype, 'admit');
+  onTestFinished(async () => {
+    admit.mockRestore();
+    await Promise.all([http.close(0), resp.close(0)]);
+  });
+  const untilRefused = () =>
+    vi.waitUntil(() => admit.mock.results.some(({ value }) => value === false), WAIT);
+  const untilUnused = () => vi.waitUntil(() => budget.usedBytes === 0, WAIT);
+  return { call, respPort, untilRefused, untilUnused, release: () => other.close() };
+}
+
+it('probes, the status, admin calls and small calls of keys pass at the hard limit', async () => {
+  const { call } = await serveAtHardLimit();
+  const headers = { authorization: `Bearer ${adminToken}` };
+  for (const path of [
+    '/healthz',
+    '/readyz',
+    '/status?digest=none',
+    '/metrics',
+    '/admin/members',
+    '/kv/small',
+  ])
+    expect((await call(path, { headers })).status, path).toBe(200);
+  expect((await call('/kv/small', { method: 'PUT', body: 't' })).status).toBe(204);
+});
+
+it.each([
+  ['a value', '/kv/medium', {}, MEDIUM],
+  ['a value in pieces', '/kv/large', {}, LARGE],
+  ['a listing', '/locks', {}, expect.stringContaining('"node"')],
+  ['a body', '/kv/new', { method: 'PUT', body: LARGE }, ''],
+  [
+    'a chunked body',
+    '/kv/new',
+    { method: 'PUT', body: new Blob([LARGE]).stream(), duplex: 'half' as const },
+    '',
+  ],
+])('%s waits for room over HTTP, and gives it back', async (_, path, init, text) => {
+  const { call, release, untilRefused, untilUnused } = await serveAtHardLimit();
+  const answered = vi.fn((response: Response) => response.text());
+  const answer = call(path, init).then(answered);
+  await untilRefused();
+  await call('/healthz');
+  expect(answered).not.toHaveBeenCalled();
+  release();
+  expect(await answer).toEqual(text);
+  await untilUnused();
+});
+
+it.each([
+  ['medium', MEDIUM],
+  ['large', LARGE],
+])('Redis sends a small reply at the hard limit, and the %s value when there is room', async (key, value) => {
+  const { respPort, release, untilRefused, untilUnused } = await serveAtHardLimit();
+  const client = new RawClient(respPort);
+  client.send(`PING\r\nGET ${key}\r\nQUIT\r\n`);
+  await Promise.all([once(client.socket, 'data'), untilRefused()]);
+  expect(client.socket.bytesRead).toBe('+PONG\r\n'.length);
+  release();
+  expect(await client.rest()).toBe(`+PONG\r\n$${value.length}\r\n${value}\r\n+OK\r\n`);
+  await untilUnused();
+});
+
+it('HEAD is answered once in a host that has replaced the global Response', async () => {
+  const { call } = await serveAtHardLimit();
+  const logged = vi.spyOn(console, 'error');
+  for (const name of ['Request', 'Response'] as const) vi.stubGlobal(name, globalThis[name]);
+  onTestFinished(() => {
+    vi.unstubAllGlobals();
+    logged.mockRestore();
+  });
+  getRequestListener(() => new Response());
+  expect((await call('/kv/small', { method: 'HEAD' })).headers.get('content-length')).toBe('1');
+  expect(logged).not.toHaveBeenCalled();
+});
