@@ -64,6 +64,10 @@ export class TestEndpoint implements ProtocolServer {
     return this.#context?.shares;
   }
 
+  get connections(): ReadonlySet<ClientConnection> {
+    return this.#connections;
+  }
+
   async listen(): Promise<number> {
     return 0;
   }

@@ -6,6 +6,13 @@ const LINK_FILE = 'packages/client/src/link.ts';
 
 /** Bugs in clients and ephemeral members. */
 export const CLIENT_BUGS: readonly Bug[] = [
+  ...bugsFor(forced(['registers'], ['lost-replies', 'lost-replies'], CLIENTS), /which was called after it/, {
+    'write-overtakes-postponed-read': {
+      what: 'The answer to a write is sent before the postponed answer to an earlier read',
+      seed: 10,
+      marks: { 'answers-keep-order': "(outcome === 'unknown' || postponed.maySend(result))" },
+    },
+  }),
   ...bugsFor(
     forced(
       ['registers'],

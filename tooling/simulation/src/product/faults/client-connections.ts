@@ -50,6 +50,30 @@ async function loseReplies(
   network.reset(node, host.name);
 }
 
+/**
+ * Puts the current connections of the client's node at the hard limit of the budget for replies, where
+ * replies of random sizes count as large. Returns the function that ends this.
+ */
+function refuseRoom({ world, nodes, lastDialled }: Cluster, { host }: App): () => void {
+  const node = nodes.find(({ id }) => id === lastDialled.get(host.name));
+  const accounts = [...(node?.endpoint?.connections ?? [])].map(({ account }) => account);
+  const isSmall = new Map([
+    [0, true],
+    [Number.POSITIVE_INFINITY, false],
+  ]);
+  const waiters = new Set<() => void>();
+  for (const account of accounts)
+    account.admit = (bytes, wake) => {
+      if (isSmall.getOrInsertComputed(bytes, () => world.random.chance(0.6))) return true;
+      waiters.add(wake);
+      return false;
+    };
+  return () => {
+    for (const account of accounts) Reflect.deleteProperty(account, 'admit');
+    for (const wake of waiters) node?.host.ports.clock.setTimer(0, wake);
+  };
+}
+
 async function checkFailover({ world, shape }: Cluster, app: App, why: string): Promise<void> {
   const write = app.probes.cell('probe').set(app.id, { timeoutMs: MAX_FAILOVER_MS[shape.tuning] });
   await write.catch((error) => {
@@ -93,10 +117,20 @@ async function wakeLiveQuery(cluster: Cluster, reader: App, writer: App): Promis
 }
 
 export const faults: Record<string, Fault> = {
+  /**
+   * In the second half, the node also postpones replies, so that a connection ends with some of them unsent.
+   */
   'lost-replies': clientFault(async (cluster, app) => {
     for (let i = 0; i < 12; i++) {
       await loseReplies(cluster, app);
       await cluster.hold(0, 3 * cluster.callMs);
+    }
+    for (let i = 0; i < 8; i++) {
+      await cluster.hold(cluster.callMs, 4 * cluster.callMs);
+      const giveRoom = refuseRoom(cluster, app);
+      await cluster.hold(2 * cluster.callMs, 6 * cluster.callMs);
+      if (i % 4 > 0) await loseReplies(cluster, app, 0);
+      giveRoom();
     }
   }),
 
