@@ -1,5 +1,5 @@
 import { AsyncLocalStorage, createHook } from 'node:async_hooks';
-import { once } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -344,6 +344,22 @@ describe('a failure on the thread', () => {
       expect(error).toMatchObject({ code: 'Z_DATA_ERROR' });
     await createFile();
     expect(gate[0]).toBe(3);
+  });
+
+  it('is reported in order with the other replies that the thread has sent before it died', async () => {
+    faults = `failOnce('ftruncateSync', 'ENOSPC'); fs.fdatasyncSync = () => process.exit(7)`;
+    const file = await createFile();
+    // A port without a listener keeps its messages, so the exit overtakes them.
+    const port = replyPorts.at(-1) as threads.MessagePort;
+    for (const listener of getEventListeners(port, 'message')) port.off('message', listener as () => void);
+    const codes: unknown[] = [];
+    const calls = [
+      call((done) => file.size(done)),
+      call((done) => file.truncate(9, done)),
+      call((done) => file.sync(done)),
+    ];
+    await Promise.all(calls.map(async (each) => codes.push(await errorCode(each))));
+    expect(codes).toEqual([null, 'full', 'io']);
   });
 
   it('fails the pending and all later calls if the thread dies, until the files are closed', async () => {

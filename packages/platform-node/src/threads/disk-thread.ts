@@ -94,10 +94,9 @@ export class DiskThread {
   /** Completes the next call if its reply has arrived, without waiting for the event loop. */
   takeReply(): boolean {
     if (!this.expectsReply) return false;
-    const { receiveMessageOnPort } = process.getBuiltinModule('node:worker_threads');
-    const received = receiveMessageOnPort(this.#replies as MessagePort);
-    if (received !== undefined) this.#settle(received.message)?.();
-    return received !== undefined;
+    const reply = this.#receiveReply();
+    if (reply !== undefined) this.#settle(reply)?.();
+    return reply !== undefined;
   }
 
   call<Name extends CallName>(name: Name, args: CallArguments<Name>, done: Done<CallResult<Name>>): void {
@@ -225,6 +224,11 @@ export class DiskThread {
     }
   }
 
+  #receiveReply(): Reply | undefined {
+    const { receiveMessageOnPort } = process.getBuiltinModule('node:worker_threads');
+    return receiveMessageOnPort(this.#replies as MessagePort)?.message;
+  }
+
   /** Removes a pending call, and returns the function that runs its callback. */
   #settle(reply: Reply): (() => void) | null {
     const [id, failure, value] = typeof reply === 'number' ? [reply, null, undefined] : reply;
@@ -245,14 +249,20 @@ export class DiskThread {
   };
 
   #onExit(cause: Error): void {
-    this.#replies?.close();
     if (this.#state !== 'started') {
+      this.#replies?.close();
       this.#failStart(cause);
       return;
     }
     // The error has no code, so it counts as a failure of the device, and is never retried.
     const error = new Error(`the disk thread has exited (${cause.message})`, { cause });
     this.#exitError = error;
+    // The exit can overtake the thread's last replies, which closing the port would discard.
+    for (let reply = this.#receiveReply(); reply !== undefined; reply = this.#receiveReply()) {
+      const complete = this.#settle(reply);
+      if (complete !== null) setImmediate(complete);
+    }
+    this.#replies?.close();
     for (const { done } of this.#pendingCalls.values()) setImmediate(() => done?.(error, undefined as never));
     this.#pendingCalls.clear();
   }
