@@ -8,5 +8,6 @@ export default testsWith({
     'test/synced-writer.test.ts',
     'test/other-systems.test.ts',
     'test/timeouts.test.ts',
+    'test/turn-budget.test.ts',
   ],
 });

@@ -4,6 +4,7 @@ import { IdlePacer } from './idle-pacer.ts';
 import { inModuleScope } from './module-scope.ts';
 import { performance, setImmediate } from './real-timers.ts';
 import { completeDiskCall } from './threads/thread-claim.ts';
+import { TurnBudget } from './turn-budget.ts';
 
 /**
  * The maximum number of rounds of end-of-turn work in one event loop turn. Work scheduled after that waits
@@ -18,7 +19,10 @@ const MAX_ROUNDS = 8;
  * runs outside the async context of the request that has scheduled it.
  */
 export class NodeScheduler implements Scheduler {
-  readonly pacer = new IdlePacer({
+  /** The schedulers whose end-of-turn work is scheduled. */
+  static readonly #scheduled = new Set<NodeScheduler>();
+  /** Each node has its own scheduler, but all of them run on one event loop. */
+  static readonly #turnBudget = new TurnBudget({
     now: () => performance.now(),
     // Deno does not measure the idle time. A loop that counts as always idle is not paced.
     idleMs: () => perfHooks.performance.nodeTiming.idleTime ?? performance.now(),
@@ -26,12 +30,13 @@ export class NodeScheduler implements Scheduler {
     awaitDisk: (maxMs) => {
       if (!completeDiskCall(maxMs)) return false;
       // A store reports the end of a job as end-of-turn work.
-      inModuleScope(() => this.#runRounds());
+      for (const scheduler of NodeScheduler.#scheduled) inModuleScope(() => scheduler.#runRounds());
       return true;
     },
   });
+
+  readonly pacer = new IdlePacer(NodeScheduler.#turnBudget);
   #endOfTurnWork: (() => void)[] = [];
-  #isScheduled = false;
 
   endOfTurn(work: () => void): void {
     this.#endOfTurnWork.push(work);
@@ -43,8 +48,8 @@ export class NodeScheduler implements Scheduler {
   }
 
   #scheduleRun(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
+    if (NodeScheduler.#scheduled.has(this)) return;
+    NodeScheduler.#scheduled.add(this);
     inModuleScope(() => setImmediate(() => this.#run()));
   }
 
@@ -52,7 +57,7 @@ export class NodeScheduler implements Scheduler {
     try {
       this.#runRounds();
     } finally {
-      this.#isScheduled = false;
+      NodeScheduler.#scheduled.delete(this);
       if (this.#endOfTurnWork.length > 0) this.#scheduleRun();
     }
   }

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { IdlePacer } from '../src/idle-pacer.ts';
 import { nodePlatform } from '../src/index.ts';
 import { NodeScheduler } from '../src/scheduler.ts';
+import { TurnBudget } from '../src/turn-budget.ts';
 
 /**
  * Runs background work in slices of 1 ms, competing with clients that need the fraction `load` of the event
@@ -11,7 +12,7 @@ import { NodeScheduler } from '../src/scheduler.ts';
  */
 function backgroundShare(load: number, minShare?: number): number {
   const loop = { now: 0, idleMs: 0 };
-  const pacer = new IdlePacer({ now: () => loop.now, idleMs: () => loop.idleMs });
+  const pacer = new IdlePacer(new TurnBudget({ now: () => loop.now, idleMs: () => loop.idleMs }));
   if (minShare !== undefined) pacer.setMinShare(minShare);
   let [workedMs, servedMs] = [0, 0];
   while (loop.now < 20_000) {
@@ -47,7 +48,7 @@ describe('the pacer', () => {
 
   it('bounds the pause after a very long slice', () => {
     let now = 0;
-    const pacer = new IdlePacer({ now: () => now, idleMs: () => 0 });
+    const pacer = new IdlePacer(new TurnBudget({ now: () => now, idleMs: () => 0 }));
     now = 600_000;
     pacer.worked(60_000);
     expect(pacer.waitMs()).toBe(250);
@@ -63,11 +64,13 @@ describe('time slices of 1 ms', () => {
     const times = { now: 0, idleMs: 0 };
     const clock = { now: () => times.now };
     const waiting: (() => void)[] = [];
-    const pacer = new IdlePacer({
-      ...clock,
-      idleMs: () => times.idleMs,
-      afterTurn: (done) => waiting.push(done),
-    });
+    const pacer = new IdlePacer(
+      new TurnBudget({
+        ...clock,
+        idleMs: () => times.idleMs,
+        afterTurn: (done) => waiting.push(done),
+      }),
+    );
     function runSlice(): number {
       const slice = new TimeSlice(clock, { pacer, endOfTurn() {}, nextTurn() {} }, { ms: 1, most: 4 });
       do times.now += 0.25;
@@ -123,16 +126,18 @@ describe('a job that makes ten disk calls after every 40 ms of work', () => {
     const clock = { now: () => now };
     const waiting: (() => void)[] = [];
     const job = { workMs: 40, calls: 0, callEndsAt: 0, cycles: 0 };
-    const pacer = new IdlePacer({
-      ...clock,
-      idleMs: () => 0,
-      afterTurn: (done) => waiting.push(done),
-      awaitDisk(maxMs) {
-        if (job.calls === 0) return false;
-        now = Math.min(now + maxMs, Math.max(now, job.callEndsAt));
-        return endCall();
-      },
-    });
+    const pacer = new IdlePacer(
+      new TurnBudget({
+        ...clock,
+        idleMs: () => 0,
+        afterTurn: (done) => waiting.push(done),
+        awaitDisk(maxMs) {
+          if (job.calls === 0) return false;
+          now = Math.min(now + maxMs, Math.max(now, job.callEndsAt));
+          return endCall();
+        },
+      }),
+    );
     function runSlice(): void {
       const slice = new TimeSlice(clock, { pacer, endOfTurn() {}, nextTurn() {} }, { ms: 1, most: 1 });
       do now += 1;
