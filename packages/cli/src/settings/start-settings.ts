@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   CONFIG_MODULE,
@@ -28,10 +29,18 @@ export const START_SETTINGS = [
   'config',
 ] as const;
 
+/** Each node opens these files itself, whether a flag, a variable or the config file names them. */
+const SECRET_FILE_SETTINGS = ['passwordFile', 'tlsCertFile', 'tlsKeyFile', 'ticketKeyFile'] as const;
+/** These paths name another file in each process, even if the shell has redirected a regular file to them. */
+const DESCRIPTOR_PATH_PATTERN = /^\/(?:dev\/stdin$|(?:dev|proc\/self)\/fd\/)/;
+
 /** @throws UsageError naming the flag, what was given, and what to do. */
 export function startSettings(flags: Flags): StartSettings {
   const layout = layoutSettings(flags);
+  // This check comes first, because reading a pipe may block.
+  checkRereadable(sourceWithoutConfig(flags), 'config');
   const source = SettingsSource.fromCommand(flags, process.env);
+  for (const key of SECRET_FILE_SETTINGS) checkRereadable(source, key);
   const passwordFile = source.get('passwordFile');
   const config = source.get('config');
   // Report invalid plugins once here, instead of once for each node.
@@ -63,10 +72,37 @@ export function watchSettings(flags: Flags): WatchSettings {
     throw new UsageError('--watch', undefined, rule);
   }
   layoutSettings(flags);
-  // This only validates `--log-level`. The empty object stands for the module, which this process never
-  // loads.
-  SettingsSource.fromCommand({ ...flags, [CONFIG_MODULE]: {} }, process.env).get('logLevel');
+  // This only validates `--log-level`, because this process never loads the module.
+  sourceWithoutConfig(flags).get('logLevel');
   return { config: resolve(config) };
+}
+
+/** Returns the settings of the flags and the environment. An empty object stands for the config file. */
+function sourceWithoutConfig(flags: Flags): SettingsSource {
+  return SettingsSource.fromCommand({ ...flags, [CONFIG_MODULE]: {} }, process.env);
+}
+
+/** @throws UsageError if the setting names a file that the nodes' processes cannot all read. */
+function checkRereadable(
+  source: SettingsSource,
+  key: 'config' | (typeof SECRET_FILE_SETTINGS)[number],
+): void {
+  const file = source.get(key);
+  if (typeof file !== 'string' || !(DESCRIPTOR_PATH_PATTERN.test(file) || isSpecialFile(file))) return;
+  const rule =
+    'is a pipe, a device or a file descriptor, but each node of smalti start must read the file itself: ' +
+    'save the content in a regular file, and give its path';
+  throw source.error(key, file, rule);
+}
+
+/** Returns false for a directory and for a missing or inaccessible file, which its reader reports. */
+function isSpecialFile(file: string): boolean {
+  try {
+    const stats = statSync(file);
+    return !stats.isFile() && !stats.isDirectory();
+  } catch {
+    return false;
+  }
 }
 
 function layoutSettings(flags: Flags): Pick<StartSettings, 'nodes' | 'basePort' | 'data' | 'fresh'> {
