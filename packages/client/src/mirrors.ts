@@ -49,6 +49,12 @@ class CollectionCopy {
    */
   #members = new Map<string, string>();
   #list: string[] = [];
+  /**
+   * The last result of `read` for a map or a set. It is null until then, and after the content is replaced.
+   */
+  #listing: readonly string[] | null = null;
+  /** The members that have changed since `#listing`. */
+  readonly #changedMembers = new Set<string>();
   #bytes = 0;
   /** The error that the content query returned because the key holds another type; null otherwise. */
   #wrongTypeError: KvResult | null = null;
@@ -91,6 +97,7 @@ class CollectionCopy {
       this.version++;
       this.#members = new Map();
       this.#list = [];
+      this.#dropListing();
       feed.close();
     }
     if (this.version !== version) this.changed.notify();
@@ -119,12 +126,35 @@ class CollectionCopy {
     // `peek` reports a failure or another type, and returns the content of a string.
     const result = this.peek({ op: 'get', key });
     if (type === 'string' || result.kind === 'error') return result;
-    const members = [...this.#members.keys()].sort();
-    const pairOf = (member: string) => [member, this.#members.get(member) ?? null];
-    return {
-      kind: 'values',
-      values: type === 'list' ? this.#list : type === 'set' ? members : members.flatMap(pairOf),
-    };
+    return { kind: 'values', values: type === 'list' ? this.#list : this.#listMembers() };
+  }
+
+  /** Merges the changed members into the last listing, so that only they are sorted and looked up. */
+  #listMembers(): readonly string[] {
+    const old = this.#listing ?? [];
+    const changed = [...(this.#listing === null ? this.#members.keys() : this.#changedMembers)].sort();
+    const hasValues = this.subject.type !== 'set';
+    const width = hasValues ? 2 : 1;
+    const listing = new Array<string>(width * this.#members.size);
+    let [from, to] = [0, 0];
+    for (const member of changed) {
+      while (from < old.length && (old[from] as string) < member)
+        for (let i = 0; i < width; i++) listing[to++] = old[from++] as string;
+      if (old[from] === member) from += width;
+      const text = this.#members.get(member);
+      if (text === undefined) continue;
+      listing[to++] = member;
+      if (hasValues) listing[to++] = text;
+    }
+    while (from < old.length) listing[to++] = old[from++] as string;
+    this.#dropListing();
+    this.#listing = listing;
+    return listing;
+  }
+
+  #dropListing(): void {
+    this.#listing = null;
+    this.#changedMembers.clear();
   }
 
   #replaceContent({ at, results }: ReturnType<RemoteFeed['content']>): void {
@@ -141,6 +171,7 @@ class CollectionCopy {
     this.#pendingChanges = new Fifo();
     this.#members = new Map();
     this.#list = type === 'list' ? texts : [];
+    this.#dropListing();
     this.#bytes = 0;
     if (type === 'set') for (const member of texts) this.#put(member, '');
     else if (type !== 'list')
@@ -159,6 +190,9 @@ class CollectionCopy {
     if (text !== null) this.#bytes += member.length + text.length;
     if (text === null) this.#members.delete(member);
     else this.#members.set(member, text);
+    // Without a limit, members that come and go would pile up while nothing reads the copy.
+    if (this.#listing !== null && this.#changedMembers.add(member).size > this.#members.size)
+      this.#dropListing();
   }
 
   #sizeError(bytes: number): SmaltiError | null {
