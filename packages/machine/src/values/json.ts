@@ -38,18 +38,22 @@ const TAGS: Readonly<Record<string, { readonly needs: string; read(content: unkn
  * tag: an object whose only key starts with `$`. A user's object of that shape gets another `$`.
  */
 export function toTagged(value: unknown): unknown {
+  return isPlainJson(value, MAX_VALUE_DEPTH) ? value : copyWithTags(value);
+}
+
+function copyWithTags(value: unknown): unknown {
   if (value === undefined) return { $undefined: true };
   if (typeof value === 'bigint') return { $bigint: String(value) };
   if (Object.is(value, -0)) return { $number: '-0' };
   if (typeof value === 'number' && !Number.isFinite(value)) return { $number: String(value) };
   if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return Array.from(value, toTagged);
+  if (Array.isArray(value)) return Array.from(value, copyWithTags);
   if (ArrayBuffer.isView(value)) return { $bytes: btoa(fromCharCodes(value as Uint8Array)) };
   if (value instanceof Date) return { $date: value.toJSON() };
   const entries = Object.entries(value);
   const prefix = tagOf(entries) === null ? '' : '$';
   const json = {};
-  for (const [key, each] of entries) setOwn(json, prefix + key, toTagged(each));
+  for (const [key, each] of entries) setOwn(json, prefix + key, copyWithTags(each));
   return json;
 }
 
@@ -58,7 +62,7 @@ export function toTagged(value: unknown): unknown {
  * @throws TypeError with the path of an invalid tag, or if the value is nested too deeply.
  */
 export function fromTagged(json: unknown): unknown {
-  return readValue(json, []);
+  return isPlainJson(json, MAX_VALUE_DEPTH) ? json : readValue(json, []);
 }
 
 /**
@@ -126,6 +130,25 @@ function integerDigits(literal: string): string | null {
 function isSpellingOf(number: number, digits: string): boolean {
   const shortest = number.toExponential().replaceAll(/\.|e.*/g, '');
   return digits === shortest.padEnd(digits.length, '0') || digits === String(BigInt(number));
+}
+
+/**
+ * Returns true for a value that is the same with and without tags, as most are. A false result may be wrong.
+ * @param depth the levels of nesting that the value may have.
+ */
+function isPlainJson(value: unknown, depth: number): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean';
+  if (value === null) return true;
+  if (depth === 0) return false;
+  if (Array.isArray(value)) {
+    for (const each of value) if (!isPlainJson(each, depth - 1)) return false;
+    return true;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  for (const key of Object.keys(value))
+    if (key[0] === '$' || !isPlainJson((value as Record<string, unknown>)[key], depth - 1)) return false;
+  return true;
 }
 
 function tagOf(entries: readonly [string, unknown][]): string | null {
