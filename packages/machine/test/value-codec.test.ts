@@ -3,7 +3,7 @@ import { ByteWriter, DecodeError, toHex } from '@smalti/core';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, inputCodec, valueCodec } from '../src/index.ts';
-import { decodeStored, encodeStored, validateInput } from '../src/values/value-codec.ts';
+import { decodeStored, encodeStored, encodeValid, validateInput } from '../src/values/value-codec.ts';
 
 const { encode, decode } = valueCodec;
 const bytes = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
@@ -166,6 +166,20 @@ describe('the value encoding', () => {
     decodeStored(stored);
     for (let length = 0; length < stored.length; length++)
       expect(() => decodeStored(stored.slice(0, length))).toThrow(DecodeError);
+  });
+
+  it.each([
+    ['an iterator that skips elements', Object.assign([1, 2], { [Symbol.iterator]: () => [1].values() })],
+    ['a false date', { [Symbol.toStringTag]: 'Date', getTime: () => 0.5 }],
+  ])('refuses a result with %s', (_, value) => {
+    expect(() => encodeValid({ value })).toThrow(DecodeError);
+  });
+
+  it.each(['é', '€', '😀'])('encodes a text that outgrows the writer in the middle of %s', (character) => {
+    for (let ascii = 299_990; ascii < 300_000; ascii++) {
+      const value = ['before', 'a'.repeat(ascii) + character.repeat(20), 'after'];
+      expect(decode(encode(value))).toEqual(value);
+    }
   });
 
   it('encodes a value whose getter encodes another', () => {

@@ -21,7 +21,7 @@ import {
   type ServiceCall,
   serviceCall,
 } from '../formats/service-codecs.ts';
-import { encodeInto, inputCodec, valueCodec } from '../values/value-codec.ts';
+import { encodeInto, encodeValid, inputCodec } from '../values/value-codec.ts';
 import { type Failure, OwnRejection } from './failures.ts';
 
 /** Implements `SenderHooks.fromOutside`. An unknown name passes, because the leader may have newer code. */
@@ -140,7 +140,7 @@ export function checkedInput(
 export function encodeResult(result: unknown, writer?: ByteWriter): Uint8Array {
   const promise = result as Partial<PromiseLike<unknown>> | null | undefined;
   if (typeof promise?.then !== 'function')
-    return writer === undefined ? valueCodec.encode(result) : encodeInto(writer, result);
+    return writer === undefined ? encodeValid(result) : encodeInto(writer, result);
   // An unhandled rejection would end the process.
   promise.then(undefined, () => {});
   throw new TypeError(

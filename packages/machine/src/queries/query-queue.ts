@@ -35,7 +35,7 @@ const MAX_OFFERS = Object.freeze({ quick: 2_048, costly: 128 });
  * After a time slice, results of this total size go to queries that have not run. Each is copied into a reply
  * in the same turn, so further queries wait for the next run.
  */
-const MAX_SHARED_BYTES = 16 * 1024 * 1024;
+const MAX_SHARED_BYTES = 8 * 1024 * 1024;
 /** A time slice ends when its results have this size, because askers learn of their memory only after it. */
 const MAX_SLICE_BYTES = 4 * 1024 * 1024;
 

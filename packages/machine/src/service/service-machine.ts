@@ -69,7 +69,7 @@ import { readPage, selectTasks } from '../tasks/task-selection.ts';
 import { changesTasks, type TaskRef, Tasks } from '../tasks/tasks.ts';
 import { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
-import { decodeStored, encodeStored, validateValue, valueCodec } from '../values/value-codec.ts';
+import { decodeStored, encodeStored, valueCodec } from '../values/value-codec.ts';
 import { loggableCommand, replicatedContext, toMachineCommand, withoutIndexes } from './before-switch.ts';
 import { CommandRunner, createCommandTurns, NOT_RUN } from './command-runner.ts';
 
@@ -464,8 +464,6 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     try {
       const result = encodeResult(findHandler(operation, this.version)(state, input, given));
       if (rejection !== undefined) throw rejection;
-      // A getter or an iterator in the result can break its encoding.
-      validateValue(result);
       return result;
     } catch (thrown) {
       throw rejection ?? thrown;

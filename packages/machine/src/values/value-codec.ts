@@ -36,6 +36,14 @@ export function encodeInto(writer: ByteWriter, value: unknown): Uint8Array {
   return writer.reset().raw(bytes.subarray(0, length)).finish();
 }
 
+/** Encodes a value like {@link valueCodec}, and throws instead of returning bytes that cannot be decoded. */
+export function encodeValid(value: unknown): Uint8Array {
+  const { bytes, length, mayBeInvalid } = encodeToScratch(value, MAX_VALUE_DEPTH);
+  const encoded = bytes.slice(0, length);
+  if (mayBeInvalid) validateValue(encoded);
+  return encoded;
+}
+
 /** Encodes a value like {@link valueCodec}, as the binary string that a store holds. */
 export function encodeStored(value: unknown): string {
   const { bytes, length } = encodeToScratch(value, MAX_VALUE_DEPTH);

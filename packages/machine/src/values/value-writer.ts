@@ -23,6 +23,8 @@ const utf8Encoder = new TextEncoder();
  * capacity once for each value.
  */
 export class ValueWriter {
+  /** True if an iterator, a getter or a false `Date` may have made the last encoding invalid. */
+  mayBeInvalid = false;
   #bytes = new Uint8Array(INITIAL_BYTES);
   #at = 0;
 
@@ -38,6 +40,7 @@ export class ValueWriter {
 
   encode(value: unknown, maxDepth: number): void {
     this.#at = 0;
+    this.mayBeInvalid = false;
     this.#write(value, maxDepth);
   }
 
@@ -57,11 +60,16 @@ export class ValueWriter {
   #object(value: object, depth: number): void {
     const type = Object.prototype.toString.call(value);
     if (type === '[object Uint8Array]') this.#tag(Tag.bytes).#field(value as Uint8Array);
-    else if (type === '[object Date]') this.#tag(Tag.date).#number((value as Date).getTime());
+    else if (type === '[object Date]') this.#date((value as Date).getTime());
     else if (depth === 0) throw new TypeError('cannot encode a value that is circular or too deeply nested');
     else if (Array.isArray(value)) {
-      this.#tag(Tag.array).#varint(value.length);
-      for (const element of value) this.#write(element, depth - 1);
+      let left = value.length;
+      this.#tag(Tag.array).#varint(left);
+      for (const element of value) {
+        this.#write(element, depth - 1);
+        left--;
+      }
+      if (left !== 0) this.mayBeInvalid = true;
     } else {
       const prototype: object | null = Object.getPrototypeOf(value);
       if (prototype !== Object.prototype && prototype !== null && Object.getPrototypeOf(prototype) !== null)
@@ -73,6 +81,11 @@ export class ValueWriter {
         this.#write((value as Record<string, unknown>)[key], depth - 1);
       }
     }
+  }
+
+  #date(time: number): void {
+    if (typeof time !== 'number' || !Object.is(new Date(time).getTime(), time)) this.mayBeInvalid = true;
+    this.#tag(Tag.date).#number(time);
   }
 
   #number(value: number): void {
@@ -112,9 +125,16 @@ export class ValueWriter {
 
   /** The size is known only afterwards, so the bytes move if their prefix is longer than that of ASCII. */
   #utf8(text: string): void {
-    this.#reserve(MAX_VARINT_BYTES + 3 * text.length);
+    // Most long text is ASCII, so room for wider characters is made only when one is met.
+    this.#reserve(2 * MAX_VARINT_BYTES + text.length);
     const start = this.#at + varintBytes(text.length);
-    const { written } = utf8Encoder.encodeInto(text, this.#bytes.subarray(start));
+    let { read, written } = utf8Encoder.encodeInto(text, this.#bytes.subarray(start, -MAX_VARINT_BYTES));
+    if (read < text.length) {
+      const before = this.#bytes.subarray(start, start + written);
+      this.#grow(2 * MAX_VARINT_BYTES + written + 3 * (text.length - read));
+      this.#bytes.set(before, start);
+      written += utf8Encoder.encodeInto(text.slice(read), this.#bytes.subarray(start + written)).written;
+    }
     const movedStart = this.#at + varintBytes(written);
     if (movedStart !== start) this.#bytes.copyWithin(movedStart, start, start + written);
     this.#varint(written);
