@@ -12,6 +12,7 @@ const [kind = '', address = '', count, stall] = process.argv.slice(2);
 const WAIT = { timeoutMs: 120_000 };
 /** Each connection reads values of these sizes, at once if its protocol allows that. */
 const READS = [...DOCUMENT_SIZES, 250_000, 250_000, 250_000];
+const UPLOAD = Buffer.alloc(Math.max(...READS), 'x');
 
 function fail(why: unknown): never {
   console.log(why);
@@ -22,7 +23,7 @@ function checkLength(bytes: number, value: string | undefined): void {
   if (value?.length !== bytes) fail(`a value has ${value?.length} bytes instead of ${bytes}`);
 }
 
-async function openHttp(call: (bytes: number) => { method: string; path: string; body?: string }) {
+async function openHttp(call: (bytes: number) => { method: string; path: string; body?: string | Buffer }) {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   const send = async ({ method, path, body }: ReturnType<typeof call>): Promise<void> => {
     const sent = request(`http://${address}${path}`, { method, agent }).end(body);
@@ -69,7 +70,8 @@ const KINDS: Record<string, () => Promise<() => Promise<unknown>>> = {
     };
   },
   httpKeys: () => openHttp((bytes) => ({ method: 'GET', path: `/kv/raw-${bytes}` })),
-  httpUploads: () => openHttp((bytes) => ({ method: 'PUT', path: '/kv/upload', body: 'x'.repeat(bytes) })),
+  httpUploads: () =>
+    openHttp((bytes) => ({ method: 'PUT', path: '/kv/upload', body: UPLOAD.subarray(0, bytes) })),
   httpQueries: () => openHttp((bytes) => ({ method: 'POST', path: '/queries/read', body: `${bytes}` })),
   async queries() {
     const { queries } = await openService();

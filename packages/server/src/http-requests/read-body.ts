@@ -28,7 +28,8 @@ export function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<B
     const chunks: Buffer[] = [];
     let bytes = 0;
     let progressAt = PROGRESS_BYTES;
-    let hasRoom = context.req.path.startsWith('/admin/');
+    /** Null until the body turns out to be large. */
+    let room = context.req.path.startsWith('/admin/') ? Promise.resolve() : null;
     const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
       if (bytes >= progressAt) {
@@ -41,19 +42,21 @@ export function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<B
       } else if (Math.max(bytes, announced) > maxBytes) chunks.length = 0;
       else {
         chunks.push(chunk);
-        if (hasRoom || bytes <= FREE_BYTES || bytes === announced) return;
-        hasRoom = true;
+        if (room !== null || Math.max(bytes, announced) <= FREE_BYTES) return;
         incoming.pause();
-        connection.reserveBody(announced || maxBytes).then(() => incoming.resume(), reject);
+        room = connection.reserveBody(announced || maxBytes);
+        room.then(() => incoming.resume(), reject);
       }
     };
     incoming.on('data', onData);
     incoming.on('error', () => reject(clientAborted()));
-    incoming.on('end', () => {
-      if (bytes > maxBytes) return reject(tooLargeError(maxBytes));
-      if (bytes > FREE_BYTES) connection.bodyArrived(bytes);
-      resolve(Buffer.concat(chunks.splice(0), bytes));
-    });
+    const finish = (): void => {
+      if (room !== null) connection.bodyArrived(bytes > maxBytes ? 0 : bytes);
+      if (bytes > maxBytes) reject(tooLargeError(maxBytes));
+      else resolve(Buffer.concat(chunks.splice(0), bytes));
+    };
+    // A paused body ends too if its last chunk has been read.
+    incoming.on('end', () => (room === null ? finish() : room.then(finish, reject)));
   });
 }
 

@@ -21,9 +21,12 @@ export function sendEmpty(context: Context<HttpEnv>, status: 204 | 304): Respons
 
 /** A long text is sent as a buffer, so that it does not wait for its client on the heap. */
 export function sendJson(context: Context<HttpEnv>, text: string): Response {
-  setHeader(context, 'content-type', 'application/json');
-  context.get('connection').account.countProduced(text.length);
-  context.env.outgoing.end(text.length > FREE_BYTES ? Buffer.from(text) : text);
+  const body = text.length > FREE_BYTES ? Buffer.from(text) : text;
+  const length = Buffer.byteLength(body);
+  context.get('connection').account.countProduced(length);
+  context.env.outgoing
+    .writeHead(200, { 'content-type': 'application/json', 'content-length': length })
+    .end(body);
   return RESPONSE_ALREADY_SENT;
 }
 

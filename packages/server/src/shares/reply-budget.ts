@@ -194,7 +194,7 @@ export class ReplyBudget {
   enqueue(account: ReplyAccount): void {
     account.isWoken = false;
     if (account.unsent < FREE_BYTES || this.#hasRoomFor(account)) this.#queue.add(account);
-    this.#checkTimer ??= this.#deps.clock.setTimer(STALL_CHECK_MS, () => this.#check());
+    this.#scheduleCheck();
   }
 
   update(account: ReplyAccount, unsent: number, reserved: number): void {
@@ -205,6 +205,7 @@ export class ReplyBudget {
     account.reserved = reserved;
     this.#charge(account.subject, account.held);
     if (unsent < FREE_BYTES) account.idleChecks = 0;
+    else if (account.holder.keepsOldData) this.#scheduleCheck();
     if (reserved > 0) this.#reserving.add(account);
     else this.#reserving.delete(account);
     const ceiling = CEILING * this.#bytes;
@@ -265,7 +266,14 @@ export class ReplyBudget {
     for (const account of accounts) if (account.unsent >= FREE_BYTES) account.idleChecks++;
     const stalled = accounts.filter(({ idleChecks }) => idleChecks >= STALL_CHECKS);
     const waiting = [...this.#queue].filter((account) => !this.#hasRoomFor(account));
-    if (waiting.length > 0) this.#closeDownTo(stalled, this.#bytes);
+    if (waiting.length > 0) {
+      this.#closeDownTo(stalled, this.#bytes);
+      // The other unfinished updates may be waiting for this one.
+      this.#closeDownTo(
+        stalled.filter((account) => account === this.#firstReserving),
+        0,
+      );
+    }
     for (const subject of new Set(waiting.map(({ holder }) => holder.subject))) {
       const own = subject === null ? [] : stalled.filter((account) => account.subject === subject);
       this.#closeDownTo(own, SUBJECT_LIMIT * this.#bytes);
@@ -275,9 +283,14 @@ export class ReplyBudget {
         stalled.filter(({ holder }) => holder.keepsOldData),
         0,
       );
-    this.#checkTimer = accounts.some(({ waiters }) => waiters.size > 0)
-      ? this.#deps.clock.setTimer(STALL_CHECK_MS, () => this.#check())
-      : null;
+    this.#checkTimer = null;
+    const needsCheck = ({ waiters, unsent, holder }: ReplyAccount): boolean =>
+      waiters.size > 0 || (unsent >= FREE_BYTES && holder.keepsOldData);
+    if (accounts.some(needsCheck)) this.#scheduleCheck();
+  }
+
+  #scheduleCheck(): void {
+    this.#checkTimer ??= this.#deps.clock.setTimer(STALL_CHECK_MS, () => this.#check());
   }
 
   #closeDownTo(accounts: readonly ReplyAccount[], limit: number): void {

@@ -35,7 +35,7 @@ async function serveAtHardLimit() {
   const untilRefused = () =>
     vi.waitUntil(() => admit.mock.results.some(({ value }) => value === false), WAIT);
   const untilUnused = () => vi.waitUntil(() => budget.usedBytes === 0, WAIT);
-  return { call, respPort, untilRefused, untilUnused, release: () => other.close() };
+  return { call, httpPort, respPort, untilRefused, untilUnused, release: () => other.close() };
 }
 
 it('probes, the status, admin calls and small calls of keys pass at the hard limit', async () => {
@@ -57,6 +57,7 @@ it.each([
   ['a value', '/kv/medium', {}, MEDIUM],
   ['a value in pieces', '/kv/large', {}, LARGE],
   ['a listing', '/locks', {}, expect.stringContaining('"node"')],
+  ['a body that arrives at once', '/kv/new', { method: 'PUT', body: MEDIUM.slice(80_000) }, ''],
   ['a body', '/kv/new', { method: 'PUT', body: LARGE }, ''],
   [
     'a chunked body',
@@ -88,6 +89,21 @@ it.each([
   release();
   expect(await client.rest()).toBe(`+PONG\r\n$${value.length}\r\n${value}\r\n+OK\r\n`);
   await untilUnused();
+});
+
+it('a chunked body that has arrived before its turn waits for room, and gives it back', async () => {
+  const { httpPort, release, untilRefused, untilUnused } = await serveAtHardLimit();
+  const client = new RawClient(httpPort);
+  const head = (line: string) => `${line} HTTP/1.1\r\nhost: localhost\r\n`;
+  const body = `transfer-encoding: chunked\r\n\r\n5000\r\n${'c'.repeat(0x5000)}\r\n0\r\n\r\n`;
+  client.send(`${head('GET /kv/small')}\r\n${head('PUT /kv/new')}${body}`);
+  await untilRefused();
+  release();
+  await untilUnused();
+  client.send(`${head('GET /kv/new')}connection: close\r\n\r\n`);
+  expect((await client.rest()).match(/HTTP\/1\.1 \d+/g)).toEqual(
+    [200, 204, 200].map((status) => `HTTP/1.1 ${status}`),
+  );
 });
 
 it('HEAD is answered once in a host that has replaced the global Response', async () => {

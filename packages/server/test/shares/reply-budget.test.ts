@@ -149,9 +149,19 @@ describe('a stalled connection', () => {
     expect([closed, served]).toEqual([['ada'], ['waiting']]);
   });
 
+  it('is closed when the other unfinished updates wait for its own', () => {
+    const { open, closed, served, check } = createBudget();
+    open('oldest').update(FREE_BYTES, MIB);
+    const next = open('next');
+    next.update(0, 2 * BUDGET);
+    next.reply(MIB);
+    check(STALL_CHECKS);
+    expect([closed, served]).toEqual([['oldest'], ['next']]);
+  });
+
   it('stays while it holds up nobody, unless it keeps old data in a node that is short of memory', () => {
     const { open, closed, gateway, check, timers } = createBudget();
-    open('keeps old data', 1.5 * BUDGET, null, true).reply(MIB);
+    open('keeps old data', 1.5 * BUDGET, null, true);
     open('keeps none', MIB);
     check(2 * STALL_CHECKS);
     expect(closed).toEqual([]);
