@@ -20,6 +20,7 @@ interface Waiter {
   readonly process: string | null;
   /** The group time of the arrival; infinity if it is unknown. */
   readonly since: number;
+  readonly permits: number;
   readonly wake: () => void;
 }
 
@@ -43,6 +44,10 @@ export class LockLine {
   #backupCount = 0;
   /** Runs while a free permit is reserved for the same process. */
   #timer: Timer | null = null;
+  /**
+   * True if a called waiter has left since the last change, which a waiter does in order to send a request.
+   */
+  #expectsRequest = false;
 
   constructor(deps: ObserverDeps, name: string) {
     this.#deps = deps;
@@ -50,14 +55,11 @@ export class LockLine {
   }
 
   join({ process, since, permits }: TurnQuery, wake: () => void): Observer {
-    const waiter = { process, since: since ?? Number.POSITIVE_INFINITY, wake };
+    const waiter = { process, since: since ?? Number.POSITIVE_INFINITY, permits, wake };
     const before = this.#waiters.findLastIndex((each) => each.since <= waiter.since);
     this.#waiters.splice(before + 1, 0, waiter);
     this.#byProcess.set(process, (this.#byProcess.get(process) ?? new Set<Waiter>()).add(waiter));
-    if (permits > this.#permits) {
-      this.#permits = permits;
-      this.#readFirst();
-    }
+    if (permits > this.#permits) this.#countPermits();
     this.#call();
     return {
       placeholder: () => (this.#called.has(waiter) ? null : FULL),
@@ -67,6 +69,9 @@ export class LockLine {
 
   /** Must be called after each change of the lock's holders or waiters. */
   changed(): void {
+    // The expected request starts the eviction of the first process, so no further backups are needed yet.
+    if (this.#expectsRequest) this.#stopTimer();
+    this.#expectsRequest = false;
     this.#readFirst();
     for (const { wake } of this.#called) wake();
     this.#call();
@@ -74,6 +79,11 @@ export class LockLine {
 
   close(): void {
     this.#stopTimer();
+  }
+
+  #countPermits(): void {
+    this.#permits = this.#waiters.reduce((max, { permits }) => Math.max(max, permits), 0);
+    this.#readFirst();
   }
 
   #readFirst(): void {
@@ -88,8 +98,8 @@ export class LockLine {
     this.#waiters.splice(this.#waiters.indexOf(waiter), 1);
     const ofProcess = this.#byProcess.get(waiter.process);
     if (ofProcess?.delete(waiter) && ofProcess.size === 0) this.#byProcess.delete(waiter.process);
-    // A waiter leaves in order to send a request, so no further backups are needed yet.
-    if (this.#called.delete(waiter) && this.#backupCount > 0) this.#stopTimer();
+    if (this.#called.delete(waiter) && this.#backupCount > 0) this.#expectsRequest = true;
+    if (!this.#waiters.some(({ permits }) => permits === this.#permits)) this.#countPermits();
     this.#call();
   }
 

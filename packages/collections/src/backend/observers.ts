@@ -75,6 +75,11 @@ export class Observers {
       const create = () => new ResultLine(this.#deps.machine.systemChanges, observedKeys(query));
       return this.#join(this.#resultLines, query, create, (line) => line.join(query.ids, wake));
     }
+    return this.addOutsideLines(query, wake);
+  }
+
+  /** Adds an observer that sees every state, and has no influence on which others are woken. */
+  addOutsideLines(query: KvQuery, wake: () => void): Observer {
     return { placeholder: () => null, close: this.#follow(query, wake) };
   }
 

@@ -35,35 +35,44 @@ interface Worker {
   capacity: number;
   /** The worker's last call, until it has reported the outcome. */
   call: { readonly round: Round; readonly dueAt: number } | null;
+  /** The last outcome that the worker has reported. It is late if the call was overdue by then. */
+  outcome: { readonly isWon: boolean; readonly isLate: boolean } | null;
   seesState: boolean;
 }
 
 /**
- * The workers that wait for jobs, in the order in which they are called. Those that run no job come first,
- * which spreads the load. Among them, the one that has worked last comes first, because a client that has not
- * written for a while needs one more log entry and round trip to open a client session.
+ * The workers that wait for jobs, in the order in which they are called. A worker goes to the front if its
+ * last call has got it a job and it runs none now, because a client that has not written for a while needs
+ * one more log entry and round trip to open a client session. Any other worker goes to the back, which
+ * spreads the load.
+ *
+ * Late workers come after all others, because each call of a slow worker delays a job.
  */
 class IdleWorkers {
-  readonly #members = new Set<Worker>();
-  /** The next worker is at the end. */
-  readonly #order: Worker[] = [];
+  /** In both orders, the next worker is at the end. */
+  readonly #punctual: Worker[] = [];
+  readonly #late: Worker[] = [];
+  readonly #orderOf = new Map<Worker, Worker[]>();
 
   get next(): Worker | undefined {
-    return this.#order.at(-1);
+    return this.#punctual.at(-1) ?? this.#late.at(-1);
   }
 
   has(worker: Worker): boolean {
-    return this.#members.has(worker);
+    return this.#orderOf.has(worker);
   }
 
   add(worker: Worker): void {
-    this.#members.add(worker);
-    if (worker.demand === worker.capacity) this.#order.push(worker);
-    else this.#order.unshift(worker);
+    const order = worker.outcome?.isLate ? this.#late : this.#punctual;
+    this.#orderOf.set(worker, order);
+    if (worker.outcome?.isWon && worker.demand === worker.capacity) order.push(worker);
+    else order.unshift(worker);
   }
 
   delete(worker: Worker): void {
-    if (this.#members.delete(worker)) this.#order.splice(this.#order.lastIndexOf(worker), 1);
+    const order = this.#orderOf.get(worker);
+    this.#orderOf.delete(worker);
+    order?.splice(order.lastIndexOf(worker), 1);
   }
 }
 
@@ -116,7 +125,7 @@ export class WorkerLine {
 
   /** Adds a worker, which must then state its demand. */
   join(wake: () => void): Observer {
-    const worker: Worker = { wake, demand: 0, capacity: 0, call: null, seesState: false };
+    const worker: Worker = { wake, demand: 0, capacity: 0, call: null, outcome: null, seesState: false };
     this.#workers.add(worker);
     return {
       placeholder: () => (worker.seesState ? null : OK),
@@ -160,6 +169,7 @@ export class WorkerLine {
       this.#replacementCount = 1;
     } else if (call !== null && !call.round.isWon)
       this.#yieldsBelow = Math.max(this.#yieldsBelow, 2 * call.round.runningCount + 1);
+    if (call !== null) worker.outcome = { isWon: jobs === 0, isLate: this.#deps.clock.now() >= call.dueAt };
     worker.call = null;
     this.#move(worker, jobs === 0 ? this.#busy : this.#idle);
     this.#updateSoon(worker);

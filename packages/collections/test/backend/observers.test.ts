@@ -60,9 +60,9 @@ describe('the workers of a queue', () => {
   }
 
   it.each([
-    [1, 1, [199]],
-    [3, 1, [197, 198, 199]],
-    [11, 10, [198, 199]],
+    [1, 1, [0]],
+    [3, 1, [0, 1, 2]],
+    [11, 10, [0, 1]],
   ])('are woken only as far as %i jobs need, if each waits for %i', async (jobs, demand, expected) => {
     const { apply, called, woken } = withWorkers(200, demand);
     await apply(put(jobs));
@@ -87,17 +87,53 @@ describe('the workers of a queue', () => {
   it('are replaced at once when they leave', async () => {
     const { sim, apply, all } = withWorkers(3);
     await apply(put(1));
-    all[2]?.close();
+    all[0]?.close();
     await sim.runFor(1);
-    expect([all[0]?.placeholder(), all[1]?.placeholder()]).toEqual([OK, null]);
+    expect([all[2]?.placeholder(), all[1]?.placeholder()]).toEqual([OK, null]);
   });
 
   it('are called last while they run a job, and first once it has ended', async () => {
     const { apply, called, all } = withWorkers(3, 10);
-    all[2]?.demand?.(9);
-    all[0]?.demand?.(9);
-    all[0]?.demand?.(10);
+    for (const number of [0, 1]) {
+      await apply(put(1));
+      expect(called()).toEqual([number]);
+      await apply(take(1));
+      for (const jobs of [0, 9]) all[number]?.demand?.(jobs);
+    }
+    all[1]?.demand?.(10);
     await apply(put(11));
+    expect(called()).toEqual([1, 2]);
+  });
+
+  it('are called last after they have lost a race', async () => {
+    const { sim, apply, called, all } = withWorkers(2);
+    await apply(put(1));
+    const [loser = -1] = called();
+    await apply(take(1));
+    all[loser]?.demand?.(1);
+    await apply(put(1));
+    await sim.runFor(100);
+    expect(called()).toEqual([1 - loser]);
+  });
+
+  it.each([
+    ['has finished its job', 10],
+    ['still runs jobs', 9],
+  ])('are called after a fast one that %s, if they are slow', async (_, demand) => {
+    const { sim, apply, called, all } = withWorkers(2, 10);
+    await apply(put(1));
+    const [slow = -1] = called();
+    const fast = 1 - slow;
+    await sim.runFor(200);
+    for (const _ of range(3)) {
+      await apply(take(1));
+      for (const jobs of [0, demand]) all[fast]?.demand?.(jobs);
+      await sim.runFor(100);
+      all[slow]?.demand?.(10);
+      await apply(put(1));
+      expect(called()).toEqual([fast]);
+    }
+    await apply(put(10));
     expect(called()).toEqual([0, 1]);
   });
 
@@ -114,7 +150,7 @@ describe('the workers of a queue', () => {
     const { apply, add, called, woken } = withWorkers(3);
     add(queueObservation('q', 1));
     await apply(put(1));
-    expect([called(), woken]).toEqual([[2, 3], new Set([2, 3])]);
+    expect([called(), woken]).toEqual([[0, 3], new Set([0, 3])]);
   });
 });
 
@@ -171,6 +207,38 @@ describe('the waiters of a lock', () => {
     await sim.runFor(400);
     expect(called()).toHaveLength(9);
     await apply(ask('p0', 0));
+    expect(called()).toEqual([]);
+  });
+
+  const visitor = { op: 'lockturn', name: 'x', permits: 1, process: 'visitor', since: 0 } as const;
+
+  it('are woken in growing numbers although called observers leave without a request', async () => {
+    const { sim, apply, add, called } = await withWaiters(100, (number) => 10 + number);
+    await apply(release);
+    for (const _ of range(3)) {
+      await sim.runFor(300);
+      add(visitor).close();
+    }
+    expect(called()).toHaveLength(33);
+  });
+
+  it('are not woken in larger numbers for 400 ms after the request of a backup', async () => {
+    const { sim, apply, called, all } = await withWaiters(100);
+    await apply(release);
+    await sim.runFor(300);
+    all[98]?.close();
+    await apply(ask('p1', 1));
+    await sim.runFor(300);
+    expect(called()).toEqual([96, 97, 99]);
+    await apply(ask('late', 900));
+    await sim.runFor(100);
+    expect(called()).toHaveLength(9);
+  });
+
+  it('are not woken for a full lock after an observer with more permits has left', async () => {
+    const { sim, add, called } = await withWaiters(100);
+    add({ ...visitor, permits: 1_000 }).close();
+    await sim.runFor(3_000);
     expect(called()).toEqual([]);
   });
 

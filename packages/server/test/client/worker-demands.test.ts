@@ -27,5 +27,5 @@ it('a job wakes one client that has stated a demand, and every client that has n
   const receive = () => Promise.all(clients.map((next) => next()));
   await receive();
   await member.calls.execute({ op: 'put', name: 'q', payloads: ['1'], delay: 0 });
-  expect(await receive()).toEqual([[], ['results'], ['results'], ['results']]);
+  expect(await receive()).toEqual([['results'], [], ['results'], ['results']]);
 });
