@@ -121,10 +121,10 @@ export class ClientRights {
     return inputCheckOf(codec) === undefined ? null : (call as DefinedCall).name;
   }
 
-  /** Returns true if {@link authorized} accepts the query. */
-  allows(query: KvQuery): boolean {
+  /** Returns true if {@link authorized} accepts the operation of the keyspace. */
+  allows(operation: KvCommand | KvQuery): boolean {
     try {
-      this.authorized('queries', query);
+      this.authorized('queries', operation);
       return true;
     } catch {
       return false;

@@ -255,11 +255,17 @@ export class ClientViews {
       const query = decodeObservedQuery(service, bytes);
       if (observedKeys(query).length === 0)
         throw new SmaltiError('BAD_OPTION', `the query ${query.op} cannot be observed`);
+      // Joining a line affects the others in it, so the check cannot wait for the subscription.
+      this.#rights.authorized('queries', query);
       let isDue = /* mark: first-state-is-due */ true;
-      const observer = observers.add(query, () => {
+      const wake = (): void => {
         isDue = true;
         this.#outbox.wake();
-      });
+      };
+      // A ticket that only allows reading a lock must not take the turn of a waiter.
+      const isLockReader =
+        query.op === 'lockturn' && !this.#rights.allows({ op: 'release', name: query.name, holder: '' });
+      const observer = isLockReader ? observers.addOutsideLines(query, wake) : observers.add(query, wake);
       // A ticket that only allows putting jobs may observe the queue too, but cannot run a worker.
       const mayWork = query.op === 'jobs' && this.#rights.allows({ ...query, dead: 1 });
       const uncount =
