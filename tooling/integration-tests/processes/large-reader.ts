@@ -55,6 +55,11 @@ const KINDS: Record<string, () => Promise<() => Promise<unknown>>> = {
       );
     };
   },
+  async writes() {
+    const client = await connectSmalti(address);
+    client.onConnectionChange(fail);
+    return () => client.cell('upload').set(UPLOAD.toString('latin1'), WAIT);
+  },
   async redis() {
     const { hostname, port } = new URL(`tcp://${address}`);
     const socket = connect(Number(port), hostname);

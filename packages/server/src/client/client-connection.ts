@@ -127,9 +127,19 @@ export class ClientConnection implements Outbox, ReplyHolder {
     return this.#state === 'ending' || this.#state === 'closed';
   }
 
-  /** The memory of the calls and the topics' messages that wait. */
+  /** The memory of the calls that wait. */
   get waitingBytes(): number {
-    return this.#inputBytes + this.#calls.waitingBytes + this.#topics.queuedBytes;
+    return this.#inputBytes + this.#calls.waitingBytes;
+  }
+
+  /** The size of the writes that have started and not settled. */
+  get startedBytes(): number {
+    return this.#tenant.used.callBytes;
+  }
+
+  /** The memory of the topics' messages that wait. */
+  get messageBytes(): number {
+    return this.#topics.queuedBytes;
   }
 
   get client(): string {

@@ -14,18 +14,19 @@ import {
 import { type WebSocket, WebSocketServer } from 'ws';
 import { ClientMemory, Evictor, type MemoryHolder } from '../shares/client-memory.ts';
 import { processClock } from '../shares/process-clock.ts';
-import { replyBudgetOf } from '../shares/reply-budget.ts';
+import { ReplyBudget, replyBudgetOf } from '../shares/reply-budget.ts';
 import type { Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
 import { type ClientContext, createClientContext, dismissalError } from './client-context.ts';
+import { FrameIntake } from './frame-intake.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
 /** A socket is destroyed if its client has not completed the close after this time. */
 const CLOSE_TIMEOUT_MS = 5_000;
-/** The waiting calls and messages of all clients may take this share of the heap limit. */
+/** The unread messages and small unfinished frames of all clients may take this share of the heap limit. */
 const HEAP_SHARE = 1 / 8;
 const MEMORY_WARNING =
-  'closing client connections: their waiting calls and unread messages together exceed an eighth of the heap limit';
+  'closing client connections: their unread messages and unfinished requests together exceed an eighth of the heap limit';
 
 /**
  * When the node has no capacity for a new client, a socket that has not been welcomed after this time is
@@ -45,6 +46,8 @@ const MAX_UNANSWERED_PINGS = 9;
  * is stuck behind its frame.
  */
 const PROGRESS_FRAME_EVERY_MS = 250;
+/** The header of a ping or a pong from a client. */
+const CONTROL_HEADER_BYTES = 6;
 /** A proxy may fragment messages (RFC 6455, 5.4). The largest one passes in fragments of this size. */
 const MIN_FRAGMENT_BYTES = 128;
 
@@ -53,8 +56,7 @@ interface Client extends MemoryHolder {
   readonly connection: ClientConnection;
   readonly socket: WebSocket;
   readonly connectedAt: number;
-  /** The part of the next frame that has arrived. `ws` buffers a whole message before it emits it. */
-  partialBytes: number;
+  readonly intake: FrameIntake;
   held: number;
 }
 
@@ -64,6 +66,12 @@ export class ClientEndpoint {
   readonly #server: WebSocketServer;
   readonly #clients = new Set<Client>();
   readonly #memory: ClientMemory;
+  /**
+   * Covers large incoming frames and the calls that wait. Those calls may be waiting for room for replies, so
+   * they must not take that room themselves.
+   */
+  readonly #frameBudget: ReplyBudget;
+  readonly #maxFrameBytes: number;
 
   constructor(
     service: NodeService,
@@ -89,6 +97,14 @@ export class ClientEndpoint {
     const evictor = new Evictor(MEMORY_WARNING, logger, processClock);
     this.#memory = new ClientMemory(Math.floor(processHeap.limit * HEAP_SHARE), this.#clients, evictor);
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
+    this.#maxFrameBytes = maxPayload;
+    // Within the budget no socket is paused, because lease renewals would wait behind the paused frame.
+    this.#frameBudget = new ReplyBudget({
+      clock: processClock,
+      logger,
+      gateway: service.gateway,
+      maxUnsentBytes: Number.POSITIVE_INFINITY,
+    });
     const maxFragments = Math.ceil(maxPayload / MIN_FRAGMENT_BYTES);
     this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, maxFragments });
     onAbort([this.#context.renewals.ended], () => this.drain());
@@ -130,6 +146,9 @@ export class ClientEndpoint {
 
   #serve(socket: WebSocket, raw: Socket): void {
     let deadline = setTimeout(() => socket.terminate(), HELLO_TIMEOUT_MS);
+    let isConnectionPaused = false;
+    const pauseChanged = (): void =>
+      isConnectionPaused || intake.isPaused ? socket.pause() : socket.resume();
     const connection: ClientConnection = new ClientConnection(this.#context, {
       remoteAddress: raw.remoteAddress,
       get unsentBytes() {
@@ -140,7 +159,10 @@ export class ClientEndpoint {
         this.#updateMemoryUse(client);
         if (connection.isOpen) clearTimeout(deadline);
       },
-      pause: (isPaused) => (isPaused ? socket.pause() : socket.resume()),
+      pause(isPaused) {
+        isConnectionPaused = isPaused;
+        pauseChanged();
+      },
       close: (isAbrupt) => {
         if (isAbrupt) return client.destroy();
         clearTimeout(deadline);
@@ -149,11 +171,22 @@ export class ClientEndpoint {
       },
       defer: (work) => void setImmediate(work),
     });
+    const account = this.#frameBudget.open({
+      client: connection.client,
+      get subject() {
+        return connection.subject;
+      },
+      keepsOldData: false,
+      destroy: () => client.destroy(),
+    });
+    const sendFrame = (): void => void (connection.isOpen && connection.wake());
+    const maxFrameBytes = this.#maxFrameBytes;
+    const intake = new FrameIntake({ account, clock: processClock, maxFrameBytes, pauseChanged, sendFrame });
     const client: Client = {
       connection,
       socket,
       connectedAt: processClock.now(),
-      partialBytes: 0,
+      intake,
       held: 0,
       client: connection.client,
       get subject() {
@@ -163,6 +196,8 @@ export class ClientEndpoint {
         clearTimeout(deadline);
         socket.terminate();
         connection.closed();
+        intake.endFrame();
+        account.close();
         if (this.#clients.delete(client)) this.#memory.changed(-client.held);
       },
     };
@@ -172,12 +207,14 @@ export class ClientEndpoint {
       isWelcomed ||= connection.isOpen;
       if (!isWelcomed) helloBytes += chunk.length;
       if (helloBytes > MAX_HELLO_BYTES) socket.terminate();
-      client.partialBytes += chunk.length;
+      intake.received(chunk.length);
       this.#updateMemoryUse(client);
     });
-    keepAlive(socket, raw, () => connection.isOpen && connection.wake());
+    keepAlive(socket, raw, sendFrame);
+    for (const control of ['ping', 'pong'])
+      socket.on(control, (data: Buffer) => intake.received(-(CONTROL_HEADER_BYTES + data.length)));
     socket.on('message', (frame: Buffer) => {
-      client.partialBytes = 0;
+      intake.endFrame();
       connection.receive(frame);
       this.#updateMemoryUse(client);
     });
@@ -190,9 +227,11 @@ export class ClientEndpoint {
    * and their clients resend their calls.
    */
   #updateMemoryUse(client: Client): void {
+    const { connection, intake } = client;
+    intake.update(connection);
     if (!this.#clients.has(client)) return;
     const before = client.held;
-    client.held = client.connection.waitingBytes + client.partialBytes;
+    client.held = connection.messageBytes + intake.unbudgetedBytes;
     this.#memory.changed(client.held - before);
   }
 }

@@ -34,7 +34,7 @@ export const STALL_CHECK_MS = 250;
 export const STALL_CHECKS = 12;
 
 const WARNING =
-  'closing client connections: they do not read their replies, or send their request bodies, fast enough for the memory of this node';
+  'closing client connections: they do not read their replies, or send their requests, fast enough for the memory of this node';
 
 /** The connection that owns an account. */
 export interface ReplyHolder extends Omit<MemoryHolder, 'held'> {
@@ -48,6 +48,8 @@ export interface ReplyBudgetDeps {
   readonly gateway: { readonly isShortOfMemory: boolean };
   /** The budget. Default: an eighth of the heap limit. */
   readonly bytes?: number;
+  /** The limit of one connection while the budget is not used up. Default: {@link MAX_UNSENT_BYTES}. */
+  readonly maxUnsentBytes?: number;
 }
 
 /** One connection's part of a {@link ReplyBudget}. */
@@ -180,7 +182,8 @@ export class ReplyBudget {
   }
 
   #hasRoomFor(account: ReplyAccount): boolean {
-    if (this.#usedBytes < this.#bytes) return account.unsent < MAX_UNSENT_BYTES;
+    if (this.#usedBytes < this.#bytes)
+      return account.unsent < (this.#deps.maxUnsentBytes ?? MAX_UNSENT_BYTES);
     if (account.unsent >= FREE_BYTES) return false;
     if (account === this.#firstReserving) return true;
     const { subject } = account.holder;

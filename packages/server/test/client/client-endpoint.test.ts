@@ -1,7 +1,13 @@
-import { once } from 'node:events';
+import { on, once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { encodeClientFrame, FRAME_BYTES, PROTOCOL_VERSION } from '@smalti/client/internal';
+import {
+  decodeNodeFrame,
+  encodeClientFrame,
+  encodePlain,
+  FRAME_BYTES,
+  PROTOCOL_VERSION,
+} from '@smalti/client/internal';
 import { silentLogger } from '@smalti/core';
 import { processHeap } from '@smalti/node/internal';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
@@ -80,13 +86,36 @@ it.each([
   ['the largest connection of the largest subject', [120, 90, 100, 95], [false, false, true, false]],
   ['a client with the password if the holders have little', [350, 10, 20, 25], [true, false, false, false]],
 ])('drops %s when the buffers are full', async (_, sizes, dropped) => {
-  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(8 * 400 * KIB);
+  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(400 * KIB);
   const { connect } = await serve();
   const clients = [];
   for (const credential of [{ password: PASSWORD }, ticketOf('ada'), ticketOf('ada'), ticketOf('bob')])
     clients.push(await connect(credential));
-  for (const [at, client] of clients.entries()) await client.hold((sizes[at] as number) * KIB);
+  for (const [at, client] of clients.entries()) await client.hold(((sizes[at] as number) * KIB) / 8);
   expect(clients.map(({ served }) => served.destroyed)).toEqual(dropped);
+});
+
+it('pauses a large frame until another has arrived, and keeps both clients', async () => {
+  // One frame uses up the hard limit.
+  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(6_000 * KIB);
+  const { connect } = await serve();
+  const [first, second] = [await connect({ password: PASSWORD }), await connect({ password: PASSWORD })];
+  const frame = encodeClientFrame([
+    { id: 2, read: { query: encodePlain({ op: 'get', key: 'k'.repeat(900 * KIB) }) } },
+  ]);
+  const answers = [first, second].map(async ({ socket }) => {
+    for await (const [bytes] of on(socket, 'message')) if (decodeNodeFrame(bytes).replies.length > 0) return;
+  });
+  const end = first.served.bytesRead + 800 * KIB;
+  first.socket.send(frame.subarray(0, 800 * KIB), { fin: false });
+  while (first.served.bytesRead < end) await new Promise(setImmediate);
+  second.socket.send(frame);
+  while (!second.served.isPaused()) await new Promise(setImmediate);
+  // The node shows that it is alive, although it reads no ping.
+  await once(second.socket, 'message');
+  first.socket.send(frame.subarray(800 * KIB));
+  await Promise.all(answers);
+  expect([first.served.destroyed, second.served.destroyed]).toEqual([false, false]);
 });
 
 it('takes the largest command in fragments of 128 bytes, and limits the number of fragments', async () => {
