@@ -1,7 +1,8 @@
 // These tests need a process of their own, because they set flags of Node.js, or would end the test runner
 // if they failed.
 import { spawnSync } from 'node:child_process';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { STATE } from '../src/watchdog/guard-program.ts';
 
 const sourceOf = (file: string): string => JSON.stringify(import.meta.resolve(`../src/watchdog/${file}.ts`));
 
@@ -10,11 +11,45 @@ const HEADER = `import { once } from 'node:events';
   import inspector from 'node:inspector';
   import { setTimeout as sleep } from 'node:timers/promises';
   import { Worker } from 'node:worker_threads';
-  import { evaluateWithTimeout } from ${sourceOf('evaluate')};
+  import { evaluate, evaluateWithTimeout } from ${sourceOf('evaluate')};
   import { Guard } from ${sourceOf('guard')};
+  import { runWithTimeout } from ${sourceOf('timeouts')};
   const loopEndlessly = () => { for (;;); };
+  const spin = (ms) => { for (const end = performance.now() + ms; performance.now() < end; ); };
   const guard = new Guard();
-  while (!guard.isReady) await sleep(10);`;
+  const untilReady = async () => { do await sleep(1); while (!guard.isReady); };
+  await untilReady();`;
+
+/** Node.js reads `process.domain` while it records a rejection, and swallows a termination of that code. */
+const SWALLOW = `const swallowTermination = () => {
+    Object.defineProperty(process, 'domain', { configurable: true, get: loopEndlessly });
+    const rejected = Promise.reject(0);
+    delete process.domain;
+    rejected.catch(() => {});
+  };`;
+
+/** Makes `runWithTimeout` start its own guard, and waits until a run needs no `vm` timeout. */
+const WARM_UP = `for (let isInVm = true; isInVm; await sleep(1))
+    runWithTimeout(60_000, () => (isInVm = new Error().stack.includes('runInContext')));`;
+
+/**
+ * Occupies V8's only worker thread for many seconds. The inspector's own timeout would fire only afterwards,
+ * and an ordinary exit would wait for it too, so the program ends with `printAndExit`.
+ */
+const COMPILE = `const varint = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >> 7)]);
+  const sized = (...parts) => { const all = Buffer.concat(parts.map((part) => Buffer.from(part))); return Buffer.concat([Buffer.from(varint(all.length)), all]); };
+  const body = sized([0, 0x20, 0], ...Array.from({ length: 1_000 }, (_, i) => [0x41, (i & 63) | 1, 0x6c, 0x20, 0, 0x73]), [0x0b]);
+  const count = 6_000;
+  const module = Buffer.concat([[0, 97, 115, 109, 1, 0, 0, 0, 1], sized([1, 0x60, 1, 0x7f, 1, 0x7f]), [3],
+    sized(varint(count), Array(count).fill(0)), [10], sized(varint(count), ...Array(count).fill(body))].map((part) => Buffer.from(part)));
+  let isCompiled = false;
+  void WebAssembly.compile(module).then(() => (isCompiled = true));
+  const printAndExit = async (...results) => {
+    await sleep(20);
+    writeSync(1, results.join(' ') + (isCompiled ? ' after compiling' : ' while compiling'));
+    process.kill(process.pid, 'SIGKILL');
+  };`;
+const BUSY_FLAGS = ['--no-liftoff', '--no-wasm-lazy-compilation', '--v8-pool-size=1'];
 
 /** Returns the output of a program that has a ready `guard`. */
 function run(program: string, ...flags: string[]): { stdout: string; stderr: string } {
@@ -26,23 +61,11 @@ function run(program: string, ...flags: string[]): { stdout: string; stderr: str
 }
 
 it("terminates work while the compiler occupies all of V8's worker threads", () => {
-  // Compiling this module takes many seconds. The inspector's own timeout would fire only afterwards, and
-  // an ordinary exit would wait for it too.
-  const program = `const varint = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >> 7)]);
-    const sized = (...parts) => { const all = Buffer.concat(parts.map((part) => Buffer.from(part))); return Buffer.concat([Buffer.from(varint(all.length)), all]); };
-    const body = sized([0, 0x20, 0], ...Array.from({ length: 1_000 }, (_, i) => [0x41, (i & 63) | 1, 0x6c, 0x20, 0, 0x73]), [0x0b]);
-    const count = 6_000;
-    const module = Buffer.concat([[0, 97, 115, 109, 1, 0, 0, 0, 1], sized([1, 0x60, 1, 0x7f, 1, 0x7f]), [3],
-      sized(varint(count), Array(count).fill(0)), [10], sized(varint(count), ...Array(count).fill(body))].map((part) => Buffer.from(part)));
-    let isCompiled = false;
-    void WebAssembly.compile(module).then(() => (isCompiled = true));
+  const program = `${COMPILE}
     const results = [];
-    for (let i = 0; i < 10; i++) results.push(guard.run(10, loopEndlessly), await sleep(20));
-    writeSync(1, results.some(Boolean) + ' ' + isCompiled);
-    process.kill(process.pid, 'SIGKILL');`;
-  expect(run(program, '--no-liftoff', '--no-wasm-lazy-compilation', '--v8-pool-size=1').stdout).toBe(
-    'false false',
-  );
+    for (let i = 0; i < 10; i++) results.push(guard.run(10, loopEndlessly), await untilReady());
+    await printAndExit(results.some(Boolean));`;
+  expect(run(program, ...BUSY_FLAGS).stdout).toBe('false while compiling');
 });
 
 it('terminates work while a debugger is attached', () => {
@@ -51,7 +74,9 @@ it('terminates work while a debugger is attached', () => {
     await once(socket, 'open');
     socket.send(JSON.stringify({ id: 1, method: 'Debugger.enable' }));
     await new Promise((resolve) => (socket.onmessage = ({ data }) => JSON.parse(data).id === 1 && resolve()));
-    console.log(guard.run(10, loopEndlessly), guard.run(60_000, () => {}));
+    const result = guard.run(10, loopEndlessly);
+    await untilReady();
+    console.log(result, guard.run(60_000, () => {}));
     socket.close();`;
   expect(run(program).stdout).toBe('false true');
 });
@@ -70,7 +95,7 @@ it('terminates work while another thread pauses at each exception, as Sentry doe
     await once(observer, 'message');
     const throwEndlessly = () => { for (;;) try { throw new Error('failed'); } catch {} };
     const results = [];
-    for (let i = 0; i < 10; i++) results.push(guard.run(10, throwEndlessly), await sleep(1));
+    for (let i = 0; i < 10; i++) results.push(guard.run(10, throwEndlessly), await untilReady());
     console.log(results.some(Boolean));
     await observer.terminate();`;
   expect(run(program).stdout).toBe('false');
@@ -78,15 +103,48 @@ it('terminates work while another thread pauses at each exception, as Sentry doe
 
 it('terminates nothing outside work that ends just at its limit', () => {
   // The duration follows the moment at which the guard fires.
-  const program = `let [ms, terminatedCount] = [2, 0];
-    while (terminatedCount < 200) {
+  const program = `let [ms, shotCount] = [2, 0];
+    while (shotCount < 200) {
       await sleep(11);
-      const end = performance.now() + ms;
-      const isFinished = guard.run(1, () => { while (performance.now() < end); });
-      if (isFinished === null) throw new Error('the guard is not ready');
-      ms += isFinished ? 0.02 : -0.02;
-      if (!isFinished) terminatedCount++;
+      await untilReady();
+      guard.run(1, () => spin(ms));
+      ms += guard.isReady ? 0.02 : -0.02;
+      if (!guard.isReady) shotCount++;
+      spin(1);
     }
+    console.log('survived');`;
+  expect(run(program)).toEqual({ stdout: 'survived', stderr: '' });
+});
+
+it('waits for a shot that is still on its way when the work ends', () => {
+  const delay = `const { prototype } = require('node:inspector').Session;
+    const { connectToMainThread } = prototype;
+    prototype.connectToMainThread = function () {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+      connectToMainThread.call(this);
+    };`;
+  const program = `let words;
+    process.getBuiltinModule('node:worker_threads').Worker = function (source, options) {
+      ({ words } = options.workerData);
+      return new Worker(${JSON.stringify(`{ ${delay} }`)} + source, options);
+    };
+    const slowGuard = new Guard();
+    while (!slowGuard.isReady) await sleep(10);
+    slowGuard.run(1, () => { while (Atomics.load(words, ${STATE}) > 0); });
+    spin(300);
+    console.log('survived');`;
+  expect(run(program)).toEqual({ stdout: 'survived', stderr: '' });
+});
+
+it('discards a termination that V8 has not yet acted on when the work ends', () => {
+  // V8 acts on the request only at the next call or loop, and the guard's timing rarely avoids both.
+  const program = `const session = new inspector.Session();
+    session.connect();
+    let isFirst = true;
+    evaluate(60_000, () => {}, () => {
+      if (isFirst) { isFirst = false; session.post('Runtime.terminateExecution'); }
+      return true;
+    });
     console.log('survived');`;
   expect(run(program)).toEqual({ stdout: 'survived', stderr: '' });
 });
@@ -98,12 +156,62 @@ it.each(['guard.run', 'evaluateWithTimeout'])(
       for (let i = 0; i < 20; i++) {
         const end = performance.now() + 50;
         ${runner}(5, () => { while (performance.now() < end) Promise.reject(0).catch(() => {}); });
-        await sleep(1);
+        await untilReady();
       }
       console.log('survived');`;
     expect(run(program).stdout).toBe('survived');
   },
 );
+
+describe('after Node.js has swallowed a termination', () => {
+  it.each(['guard.run', 'evaluateWithTimeout'])('%s reports the overrun of work that finishes', (runner) => {
+    expect(run(`${SWALLOW} console.log(${runner}(10, swallowTermination));`).stdout).toBe('false');
+  });
+
+  it('the guard fires again', () => {
+    const program = `${SWALLOW}
+      console.log(guard.run(10, () => { swallowTermination(); swallowTermination(); loopEndlessly(); }));`;
+    expect(run(program).stdout).toBe('false');
+  });
+
+  it('the next run of the same turn is terminated, even while the compiler is busy', () => {
+    const program = `${SWALLOW} ${WARM_UP} ${COMPILE}
+      await sleep(100);
+      await printAndExit(runWithTimeout(10, swallowTermination), runWithTimeout(10, loopEndlessly));`;
+    expect(run(program, ...BUSY_FLAGS).stdout).toBe('false false while compiling');
+  });
+
+  it('a repeated shot does not wait for the compiler', () => {
+    const program = `${SWALLOW} ${COMPILE}
+      await sleep(100);
+      await printAndExit(guard.run(10, () => { swallowTermination(); spin(500); }));`;
+    expect(run(program, ...BUSY_FLAGS).stdout).toBe('false while compiling');
+  });
+});
+
+describe.each(['guard.run', 'evaluateWithTimeout'])('%s runs and terminates work', (runner) => {
+  const program = `console.log(${runner}(60_000, () => {}), ${runner}(10, loopEndlessly));`;
+
+  it('if the global object was frozen before the import', () => {
+    const preload = 'data:text/javascript,Object.freeze(globalThis)';
+    expect(run(program, '--import', preload).stdout).toBe('true false');
+  });
+
+  it('if the global object was frozen after a run', () => {
+    expect(run(`${runner}(60_000, () => {}); Object.freeze(globalThis); ${program}`).stdout).toBe(
+      'true false',
+    );
+  });
+});
+
+it('leaves no guard timing a run that was nested in that of another copy of the package', () => {
+  const program = `${WARM_UP}
+    const copy = await import(${sourceOf('timeouts')} + '?copy');
+    const isInTime = copy.runWithTimeout(50, () => runWithTimeout(200, loopEndlessly));
+    spin(400);
+    console.log(isInTime);`;
+  expect(run(program).stdout).toBe('false');
+});
 
 it('keeps the ban on generating code from strings', () => {
   const program = `guard.run(60_000, () => { try { eval('0'); } catch ({ name }) { console.log(name); } });`;

@@ -1,7 +1,8 @@
 import { Session } from 'node:inspector';
 import { Script } from 'node:vm';
 import { until } from '@smalti/config/until';
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { nextTurn } from '../src/real-timers.ts';
 import { Guard } from '../src/watchdog/guard.ts';
 import { runWithTimeout } from '../src/watchdog/timeouts.ts';
 
@@ -22,13 +23,16 @@ describe('a guard', () => {
   beforeAll(async () => {
     guard = await startGuard();
   });
+  beforeEach(nextTurn);
 
   it.each([
     ['a loop', loopEndlessly],
     ['a regular expression', () => void /(a+)+$/.test(`${'a'.repeat(100)}b`)],
     ['a wait', () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)],
-  ])('terminates %s, and runs further work', (_, work) => {
+  ])('terminates %s, and runs further work in the next turn', async (_, work) => {
     expect(guard.run(10, work)).toBe(false);
+    expect(guard.run(LONG_MS, () => {})).toBeNull();
+    await nextTurn();
     expect(guard.run(LONG_MS, () => {})).toBe(true);
   });
 
@@ -78,10 +82,12 @@ it('starts no thread for a run once runs are frequent, except for a nested one',
   expect(runWithTimeout(10, loopEndlessly)).toBe(false);
   expect(runInVm).not.toHaveBeenCalled();
 
+  await nextTurn();
   const inner: boolean[] = [];
   expect(runWithTimeout(LONG_MS, () => void inner.push(runWithTimeout(10, loopEndlessly)))).toBe(true);
   expect(inner).toEqual([false]);
   expect(runWithTimeout(10, () => void runWithTimeout(LONG_MS, loopEndlessly))).toBe(false);
+  await nextTurn();
   expect(runWithTimeout(10, loopEndlessly)).toBe(false);
   expect(runInVm).toHaveBeenCalledTimes(2);
 });

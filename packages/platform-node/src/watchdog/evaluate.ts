@@ -4,27 +4,25 @@
  * port and no descriptor, and answers synchronously.
  */
 import type { Session } from 'node:inspector';
-import { runInThisContext } from 'node:vm';
 import { performance } from '../real-timers.ts';
+import { THREAD_STATE_NAME, threadState } from './thread-state.ts';
 
-/** The inspector finds the work under this symbol, on the global object of the main context. */
-const WORK_KEY = 'smalti.watchedWork';
-const WORK_SYMBOL = Symbol.for(WORK_KEY);
-const EXPRESSION = `globalThis[Symbol.for('${WORK_KEY}')]()`;
+const EXPRESSION = `${THREAD_STATE_NAME}.evaluated()`;
 /** This exception is no object, which the session would keep. */
 const DISCARDED = 'the termination is discarded';
 
-let inspector: { readonly session: Session; readonly mainGlobal: object } | undefined;
+let session: Session | undefined;
 
 /**
- * Runs `work`, and returns false if it was terminated. No termination reaches the code after this call.
+ * Runs `work`, and returns false if it was terminated, or has taken longer than `ms` because a termination
+ * was late or swallowed. No termination reaches the code after this call.
  *
  * @param disarm is called after the work, and again if it is terminated itself. When it returns, no further
  * termination may be requested. It returns true if one may have been requested before.
  * @param timeoutMs the inspector's own timeout.
  */
-export function evaluate(work: () => void, disarm: () => boolean, timeoutMs?: number): boolean {
-  let isFinished = false;
+export function evaluate(ms: number, work: () => void, disarm: () => boolean, timeoutMs?: number): boolean {
+  let isInTime = false;
   let isDisarmed = false;
   let thrown: { readonly error: unknown } | undefined;
   const end = (): void => {
@@ -38,8 +36,9 @@ export function evaluate(work: () => void, disarm: () => boolean, timeoutMs?: nu
   };
   const workAndEnd = (): void => {
     try {
+      const dueAt = performance.now() + ms;
       work();
-      isFinished = true;
+      isInTime = performance.now() < dueAt;
     } catch (error) {
       thrown = { error };
     }
@@ -50,7 +49,7 @@ export function evaluate(work: () => void, disarm: () => boolean, timeoutMs?: nu
   if (!isDisarmed)
     throw new Error('the inspector could not run a handler within its time limit', { cause: failure });
   if (thrown !== undefined) throw thrown.error;
-  return isFinished;
+  return isInTime;
 }
 
 /**
@@ -60,27 +59,25 @@ export function evaluate(work: () => void, disarm: () => boolean, timeoutMs?: nu
 export function evaluateWithTimeout(ms: number, work: () => void): boolean {
   // The timer of the inspector counts whole milliseconds.
   const dueAt = performance.now() + ms - 1;
-  return evaluate(work, () => performance.now() >= dueAt, ms);
+  return evaluate(ms, work, () => performance.now() >= dueAt, ms);
 }
 
 /** Returns the error of an evaluation that was terminated or refused. An exception of `run` is ignored. */
 function post(run: () => void, timeout?: number): Error | null {
-  inspector ??= connectInspector();
-  const { session, mainGlobal } = inspector;
+  session ??= connectInspector();
   const reply: { failure: Error | null } = { failure: null };
-  Reflect.set(mainGlobal, WORK_SYMBOL, run);
+  threadState.evaluated = run;
   // By default, an evaluation would override `--disallow-code-generation-from-strings`.
   const request = { expression: EXPRESSION, timeout, allowUnsafeEvalBlockedByCSP: false };
   session.post('Runtime.evaluate', request, (error) => {
     reply.failure = error;
   });
-  Reflect.set(mainGlobal, WORK_SYMBOL, null);
+  threadState.evaluated = null;
   return reply.failure;
 }
 
-function connectInspector(): NonNullable<typeof inspector> {
-  const session = new (process.getBuiltinModule('node:inspector').Session)();
-  session.connect();
-  // Under Jest, this module has another global object.
-  return { session, mainGlobal: runInThisContext('globalThis') };
+function connectInspector(): Session {
+  const created = new (process.getBuiltinModule('node:inspector').Session)();
+  created.connect();
+  return created;
 }

@@ -28,11 +28,19 @@ export const GuardState = {
 /** The guard looks at the state this often while runs start, so it notices a run at most this late. */
 const POLL_MS = 10;
 /**
- * The guard fires again if the main thread stays in the run for this many polls after a shot, because an
- * evaluation by another session of the inspector can swallow a termination. Each of these polls needs a reply
- * from the main thread, so a thread that is only stalled on its way out of the run is never hit.
+ * The guard fires again if the main thread stays in the run for this many polls after a shot, because a
+ * termination can be swallowed: by another evaluation, by the end of a `vm` timeout, or while Node.js records
+ * a rejection. Each of these polls needs a reply from the main thread, so a thread that is only stalled on
+ * its way out of the run is never hit.
  */
 const POLLS_PER_SHOT = 10;
+/**
+ * V8 refuses a shot while it takes an earlier one for pending, which lasts until the turn of the event loop
+ * ends or an evaluation is terminated. So this evaluation runs into its timeout before a repeated shot, while
+ * the state `firing` keeps the main thread in the run. The loop is finite, because the timeout is late while
+ * V8's worker threads are busy. It counts, because the application can replace any clock.
+ */
+const CLEARING_EVALUATION = { expression: 'for (let i = 0; i < 1e7; i++);', timeout: 1 };
 
 /** The guard receives this object as its `workerData`. */
 export interface GuardData {
@@ -44,18 +52,20 @@ export interface GuardData {
 export const GUARD_PROGRAM: string = `
 const { Session } = process.getBuiltinModule('node:inspector');
 const { words, maxIdleMs } = process.getBuiltinModule('node:worker_threads').workerData;
+const SHOT = ['Runtime.terminateExecution'];
+const CLEARING = ['Runtime.evaluate', ${JSON.stringify(CLEARING_EVALUATION)}];
 const swap = (from, to) => Atomics.compareExchange(words, ${STATE}, from, to) === from;
 const announce = (state) => {
   Atomics.store(words, ${STATE}, state);
   Atomics.notify(words, ${STATE});
 };
 
-// Resolves when the main thread has handled the method, whose own reply may come much later, or never. The
+// Resolves when the main thread has handled the requests, whose replies may come much later, or never. The
 // session is short, because Node.js prints a notice if the process exits while one is connected.
-async function send(method) {
+async function send(...requests) {
   const session = new Session();
   session.connectToMainThread();
-  if (method) session.post(method);
+  for (const request of requests) session.post(...request);
   await new Promise((resolve) => session.post('Runtime.getIsolateId', resolve));
   session.disconnect();
 }
@@ -71,7 +81,7 @@ async function guard() {
     if (state !== seen) [seen, seenAt, polls] = [state, performance.now(), 0];
     const leftMs = state > 0 ? seenAt + Atomics.load(words, ${LIMIT_MS}) - performance.now() : ${POLL_MS};
     if ((leftMs <= 0 || polls === ${POLLS_PER_SHOT}) && swap(state, ${GuardState.firing})) {
-      await send('Runtime.terminateExecution');
+      await (state > 0 ? send(SHOT) : send(CLEARING, SHOT));
       announce(${GuardState.fired});
       polls = 0;
     } else if (state === ${GuardState.fired} && ++polls > 1) await send();

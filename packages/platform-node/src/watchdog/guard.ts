@@ -4,9 +4,11 @@
  * own timeout is no alternative: it waits for one of V8's worker threads, which the compiler or the garbage
  * collector can occupy for seconds.
  */
+import { setImmediate } from '../real-timers.ts';
 import { startThread } from '../threads/start-thread.ts';
 import { evaluate } from './evaluate.ts';
 import { GUARD_PROGRAM, type GuardData, GuardState, LIMIT_MS, STATE } from './guard-program.ts';
+import { threadState } from './thread-state.ts';
 
 /** Jest loads this module again for each test file, so a guard that nothing uses must end. */
 const MAX_IDLE_MS = 60_000;
@@ -34,14 +36,14 @@ export class Guard {
     thread.unref();
   }
 
-  /** True if the thread is running, and has no run to time. */
+  /** True if the thread is running, has no run to time, and can fire. */
   get isReady(): boolean {
-    return Atomics.load(this.#words, STATE) === GuardState.idle;
+    return !threadState.hasShotInTurn && Atomics.load(this.#words, STATE) === GuardState.idle;
   }
 
   /**
-   * Runs `work` for at most `ms`, and returns false if it was terminated. Returns null, without running the
-   * work, if the guard is not ready. Runs must not be nested.
+   * Runs `work` for at most `ms`, and returns false if it has reached that limit. Returns null, without
+   * running the work, if the guard is not ready. Runs must not be nested.
    */
   run(ms: number, work: () => void): boolean | null {
     if (!this.isReady) return null;
@@ -56,8 +58,13 @@ export class Guard {
       Atomics.notify(this.#words, STATE);
       work();
     };
-    const isFinished = evaluate(armAndWork, () => this.#disarm(run));
-    return hasStarted || !isFinished ? isFinished : null;
+    try {
+      const isInTime = evaluate(ms, armAndWork, () => this.#disarm(run));
+      return hasStarted || !isInTime ? isInTime : null;
+    } finally {
+      // A termination inside the evaluation could corrupt the queue of immediates.
+      if (threadState.hasShotInTurn) setImmediate(() => (threadState.hasShotInTurn = false));
+    }
   }
 
   /** Waits for a shot that is on its way, and returns true if the guard may have fired. */
@@ -65,6 +72,7 @@ export class Guard {
     if (this.#swap(run, GuardState.idle) === run) return false;
     while (this.#swap(GuardState.fired, GuardState.idle) === GuardState.firing)
       Atomics.wait(this.#words, STATE, GuardState.firing);
+    threadState.hasShotInTurn = true;
     return true;
   }
 

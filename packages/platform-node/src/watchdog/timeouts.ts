@@ -2,7 +2,7 @@
  * This file runs synchronous work, and terminates the work at a time limit. The main thread of Node.js has a
  * guard for that, once it has had enough runs to repay its start. Every other run uses a timeout of
  * `node:vm`. That timeout needs file descriptors, so the inspector's timeout takes over while descriptors are
- * scarce. Each `run` function returns false if it has terminated the work.
+ * scarce. Each `run` function returns false if the work has reached its limit.
  */
 import { createContext, Script } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
@@ -10,6 +10,7 @@ import { nextTick } from '../real-timers.ts';
 import { areDescriptorsScarce, withSpareDescriptors } from './descriptors.ts';
 import { evaluateWithTimeout } from './evaluate.ts';
 import { Guard } from './guard.ts';
+import { threadState } from './thread-state.ts';
 
 /** The timeouts of this many runs cost about as much as starting a guard, so a short program starts none. */
 const MIN_RUNS_FOR_GUARD = 100;
@@ -28,7 +29,6 @@ let guard: Guard | null = null;
 let unguardedRunCount = 0;
 /** Each failure of a guard doubles the number of runs before the next attempt. */
 let failedGuardCount = 0;
-let isRunning = false;
 
 /** Runs `work` for at most `ms`, a whole number. It also works at the limit of open files. */
 export function runWithTimeout(ms: number, work: () => void): boolean {
@@ -36,14 +36,14 @@ export function runWithTimeout(ms: number, work: () => void): boolean {
   if (!process.features?.inspector || process.permission?.has('inspector') === false)
     return withSpareDescriptors(() => runInVm(ms, work));
   // The termination of the outer run would leave a guard timing the inner one.
-  if (isRunning || !MAY_HAVE_GUARD) return runUnguarded(ms, work);
+  if (threadState.isRunning || !MAY_HAVE_GUARD) return runUnguarded(ms, work);
   if (guard === null && ++unguardedRunCount === MIN_RUNS_FOR_GUARD * 2 ** failedGuardCount)
     nextTick(() => void keepGuard());
-  isRunning = true;
+  threadState.isRunning = true;
   try {
     return guard?.run(ms, work) ?? runUnguarded(ms, work);
   } finally {
-    isRunning = false;
+    threadState.isRunning = false;
   }
 }
 
