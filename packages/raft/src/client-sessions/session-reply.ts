@@ -81,6 +81,19 @@ export function decodeResults<Result>(bytes: Uint8Array, codec: Codec<Result>): 
   return results;
 }
 
+/**
+ * Decodes stored results from a copy, because a codec may return views through which callers could modify the
+ * session.
+ */
+export function decodeStoredResults<Result>(
+  bytes: Uint8Array,
+  codec: Codec<Result>,
+): (Result | RejectCommand)[] {
+  // A single result needs no view of the copy, for which V8 would move a small array off its heap.
+  if (bytes[0] === RESULT_TAG) return [decodeTrusted(codec, bytes.slice(1))];
+  return decodeResults(bytes.slice(), codec);
+}
+
 function encodeRejection(refusal: RejectCommand): Uint8Array {
   return new ByteWriter().text(refusal.reason).text(refusal.message).finish();
 }

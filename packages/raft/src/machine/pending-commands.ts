@@ -1,8 +1,8 @@
 import type { Codec, Cursor, Term } from '@smalti/core';
 import type { SessionKey } from '@smalti/core-internal';
+import { decodeStoredResults } from '../client-sessions/session-reply.ts';
 import type { SessionTable, SessionVerdict } from '../client-sessions/session-table.ts';
 import type { SessionPlace } from '../formats/command-envelope.ts';
-import { decodeStoredResults } from './result-copies.ts';
 
 /** A request from this node, with the reads of its handle that must be answered before it is applied. */
 export interface PendingRequest {

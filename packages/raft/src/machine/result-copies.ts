@@ -1,7 +1,7 @@
 import type { RejectCommand, StateMachine } from '@smalti/core';
 import { decodeTrusted } from '@smalti/core/internal';
 import { callError } from '../api/errors.ts';
-import { decodeResults } from '../client-sessions/session-reply.ts';
+import { decodeStoredResults } from '../client-sessions/session-reply.ts';
 
 type Machine<Result> = Pick<StateMachine<never, never, Result>, 'results' | 'freshResults'>;
 
@@ -36,17 +36,6 @@ export function copyResults<Result>(
   bytes: Uint8Array,
 ): readonly (Result | RejectCommand)[] {
   return freshResults || results.every(isShareable) ? results : decodeStoredResults(bytes, codec);
-}
-
-/**
- * Decodes stored results from a copy, because a codec may return views through which callers could modify the
- * session.
- */
-export function decodeStoredResults<Result>(
-  bytes: Uint8Array,
-  codec: Machine<Result>['results'],
-): readonly (Result | RejectCommand)[] {
-  return decodeResults(bytes.slice(), codec);
 }
 
 /**

@@ -14,7 +14,12 @@ import {
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { OpenSession } from '../../src/client-sessions/open-session.ts';
-import { decodeResults, encodeResults, UNWRITTEN_RESULTS } from '../../src/client-sessions/session-reply.ts';
+import {
+  decodeResults,
+  decodeStoredResults,
+  encodeResults,
+  UNWRITTEN_RESULTS,
+} from '../../src/client-sessions/session-reply.ts';
 import { SessionTable, type SessionVerdict } from '../../src/client-sessions/session-table.ts';
 import { SessionTableReader } from '../../src/client-sessions/session-table-reader.ts';
 
@@ -381,6 +386,14 @@ describe('encoded results', () => {
         }
       }),
     );
+  });
+
+  it.each([1, 2])('share no memory with %i stored results, even if the codec returns views', (count) => {
+    const views = { encode: (bytes: Uint8Array) => bytes, decode: (bytes: Uint8Array) => bytes };
+    const results = Array.from({ length: count }, () => Uint8Array.of(7, 8));
+    const stored = encodeResults(results, views);
+    for (const result of decodeStoredResults(stored, views)) (result as Uint8Array).fill(0);
+    expect(decodeStoredResults(stored, views)).toEqual(results);
   });
 
   it('are rejected if truncated', () => {
