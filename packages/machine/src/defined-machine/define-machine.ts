@@ -73,7 +73,7 @@ export function callsOf<Declarations, Options>(
 ): CallsOf<Declarations, Options> {
   const calls = names.map((name) => [
     name,
-    async (input: never, options?: Options) => send(name, input, options),
+    async (input: never, options?: Options) => await send(name, input, options),
   ]);
   return Object.freeze(Object.fromEntries(calls));
 }

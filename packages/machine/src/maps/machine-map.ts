@@ -222,12 +222,17 @@ const SCAN_OPTION_TYPES = new Map([
 export class MapReader implements ReadonlyMachineMap<unknown> {
   protected readonly scope: HandlerScope;
   readonly #name: string;
-  readonly #prefix: string;
+  #encodedPrefix: string | null = null;
 
   constructor(scope: HandlerScope, name: string) {
     this.scope = scope;
     this.#name = name;
-    this.#prefix = `${encodeText(name)}\0`;
+  }
+
+  /** Each call gets a reader for every map, and uses few of them, so the first use encodes the name. */
+  get #prefix(): string {
+    this.#encodedPrefix ??= `${encodeText(this.#name)}\0`;
+    return this.#encodedPrefix;
   }
 
   get size(): number {

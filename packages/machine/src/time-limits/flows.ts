@@ -269,11 +269,12 @@ export class Flows<Item> {
   }
 
   #busyLanes(): Lane<Item>[] {
-    // Each time slice asks several times, and usually no handler has been costly.
-    if (this.#handlers.size === 0) return [];
-    return [...this.#handlers.values()]
-      .flatMap(({ short, long }) => [short, long])
-      .filter(({ flows }) => flows.size > 0);
+    const lanes: Lane<Item>[] = [];
+    for (const { short, long } of this.#handlers.values()) {
+      if (short.flows.size > 0) lanes.push(short);
+      if (long.flows.size > 0) lanes.push(long);
+    }
+    return lanes;
   }
 }
 
