@@ -45,14 +45,16 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     checkOptions(options, COMMAND_OPTIONS);
-    return await this.#sendTraced('command', command, () => this.#member.calls.execute(command, options));
+    const send = () => this.#member.calls.execute(command, options);
+    return (await this.#sendTraced('command', command, send)).result;
   }
 
   /** Runs a query on this process's state. By default the read is linearizable. */
   async query(query: Query, options: ReadOptions = {}): Promise<Result> {
     checkOptions(options, QUERY_OPTIONS);
     const { consistency = 'strong', ...rest } = options;
-    return await this.#sendTraced('query', query, () => this.#member.calls.query(query, consistency, rest));
+    const send = () => this.#member.calls.query(query, consistency, rest);
+    return (await this.#sendTraced('query', query, send)).result;
   }
 
   /**
@@ -87,13 +89,13 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
     return kind;
   }
 
-  async #sendTraced(
+  #sendTraced(
     kind: 'command' | 'query',
     call: Command | Query,
     send: () => ReturnType<Member<StateMachine<Command, Query, Result>>['calls']['execute']>,
-  ): Promise<Result> {
+  ): ReturnType<typeof send> {
     const { tracer } = this.#member;
-    return (await (tracer === null ? send() : tracer.ofProgram(this.spanName(kind, call), send))).result;
+    return tracer === null ? send() : tracer.ofProgram(this.spanName(kind, call), send);
   }
 }
 

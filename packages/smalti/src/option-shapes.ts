@@ -11,5 +11,6 @@ export function checkShapes(
   known: Readonly<Record<string, true>>,
 ): void {
   checkOptionsObject(where, options, known);
-  readOptions(where, { signal: options.signal }, { signal: true });
+  const { signal } = options;
+  if (signal !== undefined) readOptions(where, { signal }, { signal: true });
 }
