@@ -18,6 +18,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/root',
     'raft/session-items',
     'core-internal/session-key',
+    'core-internal/short-cursors',
     'raft/session-reply',
     'raft/command-envelope',
     'core/frame',
@@ -208,6 +209,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [
+    'storage-wal/batch-buffers',
     'core/walk:AHEAD_NODES',
     'raft/supported-checkpoint',
     'core/headroom',
