@@ -40,7 +40,11 @@ export class Reads {
   #awaitingApply: { index: Index; reads: Read[] }[] = [];
   #sweepAtLength = SWEEP_THRESHOLD;
   #lastRequestId = 0;
-  readonly #pending = new Set<Read>();
+  /**
+   * Replaced whenever it is empty. V8 links each outgrown table of a `Set` to its successor, so one table in
+   * the old generation would keep all later tables, and the reads in them, from dying young.
+   */
+  #pending = new Set<Read>();
   /** True after a failure, until `release` allows a retry. */
   #isPaused = false;
 
@@ -85,6 +89,7 @@ export class Reads {
       if (read.done) return false;
       read.done = true;
       this.#pending.delete(read);
+      if (this.#pending.size === 0) this.#pending = new Set();
       this.#admission.releaseRead(calls.pending);
       read.unlisten?.();
       return true;

@@ -27,7 +27,9 @@ async function startNode(isService: boolean): Promise<ClusterNode> {
   return node;
 }
 
-/** Runs connections of each kind, of which a tenth stall. Returns the node's peak of resident memory, in MiB. */
+/**
+ * Runs connections of each kind, of which a tenth stall. Returns the node's peak of resident memory, in MiB.
+ */
 async function runConnections(node: ClusterNode, counts: Record<string, number>): Promise<number> {
   const start = (kind: string, count: number, mode: string): Program => {
     const reader = new Program([kind, kind === 'redis' ? node.resp : node.http, `${count}`, mode], {
