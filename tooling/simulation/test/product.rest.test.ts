@@ -42,6 +42,7 @@ const SERVICE_SEEDS = [
   'service-10',
   'service-3',
   'service-24',
+  'service-735',
 ];
 /** A thorough run adds these seeds, each for a situation that few fresh seeds reach. */
 const RARE_SERVICE_SEEDS = {
