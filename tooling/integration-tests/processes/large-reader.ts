@@ -28,8 +28,11 @@ async function openHttp(call: (bytes: number) => { method: string; path: string;
   const send = async ({ method, path, body }: ReturnType<typeof call>): Promise<void> => {
     const sent = request(`http://${address}${path}`, { method, agent }).end(body);
     const response: IncomingMessage = (await once(sent, 'response'))[0];
-    if ((response.statusCode ?? 0) >= 300) fail(`${path} got the status ${response.statusCode}`);
     await once(response.resume(), 'end');
+    // Writes of both protocols together can exceed `maxPendingBytes`. A client then sends its write again.
+    if (response.statusCode === 503 && response.headers['retry-after'] !== undefined)
+      await send({ method, path, ...(body && { body }) });
+    else if ((response.statusCode ?? 0) >= 300) fail(`${path} got the status ${response.statusCode}`);
   };
   await send({ method: 'GET', path: '/healthz' });
   return () => Promise.all(READS.map((bytes) => send(call(bytes))));
