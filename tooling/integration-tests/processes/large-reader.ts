@@ -29,7 +29,7 @@ async function openHttp(call: (bytes: number) => { method: string; path: string;
     const sent = request(`http://${address}${path}`, { method, agent }).end(body);
     const response: IncomingMessage = (await once(sent, 'response'))[0];
     await once(response.resume(), 'end');
-    // Writes of both protocols together can exceed `maxPendingBytes`. A client then sends its write again.
+    // Large writes can exceed `maxPendingBytes`. A client then sends its write again.
     if (response.statusCode === 503 && response.headers['retry-after'] !== undefined)
       await send({ method, path, ...(body && { body }) });
     else if ((response.statusCode ?? 0) >= 300) fail(`${path} got the status ${response.statusCode}`);

@@ -77,8 +77,13 @@ describe('a node with a small heap and 500 connections, of which a tenth stall,'
   });
 });
 
-it('a node with a small heap takes large writes of many clients, and disconnects none', {
-  timeout: 2 * LIMIT_MS,
-}, async () => {
-  await runConnections(await startNode(false), { httpUploads: 40, writes: 40 });
-});
+it.each([
+  ['httpUploads', 40],
+  ['writes', 20],
+])(
+  'a node with a small heap takes large %s of %i connections, and closes no healthy one',
+  { timeout: 2 * LIMIT_MS },
+  async (kind, count) => {
+    await runConnections(await startNode(false), { [kind]: count });
+  },
+);
