@@ -59,6 +59,7 @@ export class ServiceReplica {
       maxMs: 250,
       maxCommandBytes: 1000,
       version: () => this.version,
+      activation: () => this.activation,
       applied: () => cursor(this.term, this.log.length),
       freeBytes: () => Number.POSITIVE_INFINITY,
       checkReads() {},

@@ -2,9 +2,12 @@
 // group.
 import type { ApplyContext } from '@smalti/core';
 import { ORIGIN, silentLogger } from '@smalti/core';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import type { RoundHooks, ServiceHost } from './service-hooks.ts';
 
-/** Returns a host with the default limits of a node, and with unlimited memory. */
+/**
+ * Returns a host with the default limits of a node, with unlimited memory, and with the newest activation.
+ */
 export function loneHost(
   given: Pick<ServiceHost, 'clock' | 'scheduler' | 'random' | 'version'> & Partial<ServiceHost>,
 ): ServiceHost {
@@ -14,6 +17,7 @@ export function loneHost(
     pagedReads: null,
     maxMs: 250,
     maxCommandBytes: 4 * 1024 * 1024,
+    activation: () => NEWEST_ACTIVATION,
     applied: () => ORIGIN,
     freeBytes: () => Number.POSITIVE_INFINITY,
     checkReads: () => {},

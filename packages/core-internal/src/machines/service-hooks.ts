@@ -216,6 +216,8 @@ export interface ServiceHost {
   readonly maxCommandBytes: number;
   /** Returns the active machine version. */
   version(): number;
+  /** Returns the activation at the applied index, or 0 if there is none. */
+  activation(): number;
   applied(): Cursor;
   /** Returns the id of the cluster, which a restore changes. Default: an empty id. */
   cluster?(): string | null;
