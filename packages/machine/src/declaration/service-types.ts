@@ -51,6 +51,11 @@ export interface ServiceContext extends QueryContext, CommandContext {
    */
   random(): number;
   /**
+   * Returns a new id of 31 digits and lower-case letters. Ids sort in the order of their creation, and stay
+   * unique after a restore. An id reveals its group time and can be guessed, so do not use it as a secret.
+   */
+  id(): string;
+  /**
    * Schedules a command or an action for the group time `time + delayMs`, and replaces any task with this
    * key. The task commits with the handler's writes.
    *

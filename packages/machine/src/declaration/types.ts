@@ -48,7 +48,10 @@ export interface CommandContext {
    * have the same time. Use it instead of `Date.now()`.
    */
   readonly time: number;
-  /** The log position of the command. Its `index` is unique, so it can serve as an id. */
+  /**
+   * The log position of the command. A restored group uses indexes again, so `index` alone is no id: combine
+   * it with `time`, or call {@link ServiceContext.id} in a service.
+   */
   readonly at: Cursor;
   /** The active state machine version. */
   readonly version: number;

@@ -53,6 +53,7 @@ export function replicatedContext(context: CommandContext): ServiceContext {
     ...context,
     caller: null,
     random: refuseBeforeSwitch,
+    id: refuseBeforeSwitch,
     schedule: refuseBeforeSwitch,
     cancel: refuseBeforeSwitch,
   };

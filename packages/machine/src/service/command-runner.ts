@@ -13,6 +13,7 @@ import {
 } from '@smalti/core-internal';
 import { checkedInput, encodeResult, findHandler, findOperation, pendingSchema } from '../calls/dispatch.ts';
 import { AWAITS_INDEX, type Failure, OwnRejection } from '../calls/failures.ts';
+import { createIdSource } from '../calls/unique-ids.ts';
 import { COPIES_IN_MEMORY, WriteSet } from '../calls/write-set.ts';
 import type { ServiceContext } from '../declaration/service-types.ts';
 import { CallFlag } from '../formats/raw-call.ts';
@@ -253,6 +254,7 @@ export class CommandRunner implements Batch<Uint8Array> {
       reject,
       caller: caller || null,
       random: this.#random,
+      id: createIdSource(context, this.#host.random),
       schedule,
       cancel,
     };

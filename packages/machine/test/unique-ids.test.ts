@@ -1,0 +1,40 @@
+import { type ApplyContext, cursor } from '@smalti/core';
+import { describe, expect, it } from 'vitest';
+import { createIdSource } from '../src/calls/unique-ids.ts';
+import { defineService } from '../src/index.ts';
+import { ServiceReplica } from './service-replica.ts';
+
+const randomOf = (value: number) => ({
+  next: () => value,
+  bytes: (length: number) => new Uint8Array(length),
+});
+const sourceAt = (time: number, index: number, random = 0) =>
+  createIdSource({ time, at: cursor(1, index) } as ApplyContext, randomOf(random));
+
+describe('the ids of a service', () => {
+  it('consist of the time, the index, a count and random digits', () => {
+    const service = defineService({
+      name: 'test/ids',
+      state: {},
+      commands: { two: (_state, _input: undefined, { id }) => [id(), id()] },
+    });
+    expect(new ServiceReplica(service).round(service.command('two', undefined))).toEqual([
+      ['0000000070000000000100000900000', '0000000070000000000100001900000'],
+    ]);
+  });
+
+  it('sort in the order of their creation, also where a number gains a digit', () => {
+    const ids = [
+      ...Array.from({ length: 40 }, sourceAt(35, 35, 1 - Number.EPSILON)),
+      sourceAt(35.5, 36)(),
+      sourceAt(36, 37)(),
+      sourceAt(Date.UTC(4999, 0), Number.MAX_SAFE_INTEGER)(),
+    ];
+    expect([...new Set(ids)].sort()).toEqual(ids);
+    for (const id of ids) expect(id).toMatch(/^[0-9a-z]{31}$/);
+  });
+
+  it('differ when a restored group passes the same time and index again', () => {
+    expect(sourceAt(1000, 5, 0.1)()).not.toBe(sourceAt(1000, 5, 0.2)());
+  });
+});
