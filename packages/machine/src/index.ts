@@ -2,6 +2,7 @@ export type {
   IndexableMap,
   IndexBounds,
   IndexListOptions,
+  IndexPage,
   IndexPageOptions,
   IndexRange,
   MapIndex,

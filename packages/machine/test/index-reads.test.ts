@@ -179,6 +179,7 @@ describe('a read of an index', () => {
     [[], 'count', { limit: 1 }, 'count has no option limit'],
     [[], 'page', {}, 'limit is undefined'],
     [[], 'page', { limit: 0 }, 'an integer from 1'],
+    [[], 'page', { limit: 1, filter: true }, 'filter must be a function'],
   ])('refuses where(%j).%s(%j)', (values, method, given, text) => {
     const replica = withRanks(1);
     expect(replica.read('byRank', values, method as never, given)).toBe('exception');

@@ -37,6 +37,7 @@ export {
   type IndexableMap,
   type IndexBounds,
   type IndexListOptions,
+  type IndexPage,
   type IndexPageOptions,
   type IndexRange,
   type MachineDefinition,

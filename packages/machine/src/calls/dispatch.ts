@@ -138,14 +138,18 @@ export function checkedInput(
  * @throws TypeError for a promise, and for any other value that cannot be encoded.
  */
 export function encodeResult(result: unknown, writer?: ByteWriter): Uint8Array {
-  const promise = result as Partial<PromiseLike<unknown>> | null | undefined;
-  if (typeof promise?.then !== 'function')
-    return writer === undefined ? encodeValid(result) : encodeInto(writer, result);
-  // An unhandled rejection would end the process.
-  promise.then(undefined, () => {});
+  if (!dismissPromise(result)) return writer === undefined ? encodeValid(result) : encodeInto(writer, result);
   throw new TypeError(
     'a handler must be synchronous, but this one returned a promise: do asynchronous work in an action',
   );
+}
+
+/** Returns true for a promise, and ignores its rejection, which would otherwise end the process. */
+export function dismissPromise(result: unknown): boolean {
+  const promise = result as Partial<PromiseLike<unknown>> | null | undefined;
+  if (typeof promise?.then !== 'function') return false;
+  promise.then(undefined, () => {});
+  return true;
 }
 
 /**

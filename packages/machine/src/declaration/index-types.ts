@@ -131,7 +131,7 @@ export interface IndexListOptions<Value> extends IndexBounds<Value> {
 }
 
 /** The options of {@link IndexRange.page}. */
-export interface IndexPageOptions<Value> extends IndexListOptions<Value> {
+export interface IndexPageOptions<Value, V = unknown> extends IndexListOptions<Value> {
   /** The number of rows in a page without `until`: an integer of at least 1. */
   readonly limit: number;
   /** Starts after this cursor, which is the `next` of the page before. */
@@ -141,6 +141,27 @@ export interface IndexPageOptions<Value> extends IndexListOptions<Value> {
    * page after it. It grows and shrinks with its rows, up to ten times `limit`.
    */
   readonly until?: string | null | undefined;
+  /**
+   * Returns the page that ends at this cursor, which is the `previous` of the page after. Together with
+   * `after` or `until`, it rejects the call with the reason `invalid-input`.
+   */
+  readonly before?: string | null | undefined;
+  /**
+   * Selects the rows of the page, so that only those count towards `limit`. It must be synchronous, and must
+   * not write. A page stops once the filter has rejected 1,000 rows or 4 MiB, or twice that with `until`. It
+   * can then be short or empty, and still be followed by another.
+   */
+  readonly filter?: ((value: Immutable<V>, key: string) => boolean | null | undefined) | undefined;
+}
+
+/** The result of {@link IndexRange.page}. */
+export interface IndexPage<V> {
+  /** The `[key, value]` pairs, in the order of the list, also with `before`. */
+  rows: [key: string, value: Immutable<V>][];
+  /** The cursor at which the page ends, or null if no page follows. Pass it as `after`. */
+  next: string | null;
+  /** The cursor at which the page starts, or null for the first page. Pass it as `before`. */
+  previous: string | null;
 }
 
 /**
@@ -151,16 +172,13 @@ export interface IndexRange<V, Value> {
   /** Returns the `[key, value]` pairs, in the order of the index. */
   list(options?: IndexListOptions<Value>): [key: string, value: Immutable<V>][];
   /**
-   * Returns one page of the pairs. `next` is the cursor at which the page ends, or null if no page follows.
+   * Returns one page of the pairs. Its cursors lead to the pages on both sides.
    *
    * A cursor stays valid if its row is deleted, and cannot select a row outside this range. It reveals the
    * key and the indexed fields of its row. The call is rejected with the reason `invalid-input` if a cursor
    * is malformed, or belongs to another index.
    */
-  page(options: IndexPageOptions<Value>): {
-    rows: [key: string, value: Immutable<V>][];
-    next: string | null;
-  };
+  page(options: IndexPageOptions<Value, V>): IndexPage<V>;
   /** Returns the number of rows without reading them. */
   count(bounds?: IndexBounds<Value>): number;
 }

@@ -108,6 +108,18 @@ export function countEntries(access: IndexAccess, layout: Layout, range: Positio
   return access.scope.store.count(from, to);
 }
 
+/** Returns the stored value of an entry's row. */
+export function readStoredRow({ scope }: IndexAccess, layout: Layout, { rowKey }: Entry): string {
+  const { store, reads } = scope;
+  const key = layout.mapPrefix + rowKey;
+  /* mark: records-indexed-row */ reads?.addKey(key);
+  const stored = store.get(key);
+  if (stored !== undefined) return stored;
+  throw new RangeError(
+    `${describeIndex(layout)} has an entry without a row: drop the index, and declare it again`,
+  );
+}
+
 /** @param value the stored value of the entry. */
 export function toEntry(position: string, value: string): Entry {
   return { position, rowKey: position.slice(decodeStored(value) as number) };

@@ -1,13 +1,19 @@
 // This file implements the property `by` of a map. It turns the values, bounds and cursors of a read into a
 // range of positions, and returns the rows in that range.
 import { isOptionsObject, ServiceReason } from '@smalti/core-internal';
+import { dismissPromise } from '../calls/dispatch.ts';
 import { OwnRejection } from '../calls/failures.ts';
-import type { IndexBounds, IndexListOptions, IndexPageOptions } from '../declaration/index-types.ts';
+import type {
+  IndexBounds,
+  IndexListOptions,
+  IndexPage,
+  IndexPageOptions,
+} from '../declaration/index-types.ts';
 import { PREFIX_END } from '../maps/machine-map.ts';
 import { decodeText } from '../values/binary-string.ts';
 import { decodeStored } from '../values/value-codec.ts';
 import { setOwn } from '../values/value-reader.ts';
-import { type DeclaredIndex, describeIndex, type Layout } from './catalog.ts';
+import type { DeclaredIndex, Layout } from './catalog.ts';
 import { encodeValue } from './entry-keys.ts';
 import {
   countEntries,
@@ -15,20 +21,19 @@ import {
   type IndexAccess,
   type PositionRange,
   readEntries,
+  readStoredRow,
 } from './entry-reads.ts';
+import { edgeAfter, type Row, scanPage } from './page-scan.ts';
 
 // Node.js and browsers both have these functions.
 declare function btoa(binary: string): string;
 declare function atob(base64: string): string;
 
-type Row = [key: string, value: unknown];
 type NamedIndex = Layout & Pick<DeclaredIndex, 'name' | 'isUnique'>;
 
 const BOUNDS = ['gt', 'gte', 'lt', 'lte'] as const;
 const LIST_OPTIONS = [...BOUNDS, 'reverse', 'limit'];
-const PAGE_OPTIONS = [...LIST_OPTIONS, 'after', 'until'];
-/** A page with a fixed end has at most this many times its limit, because a client chooses that end. */
-const MAX_PAGE_GROWTH = 10;
+const PAGE_OPTIONS = [...LIST_OPTIONS, 'after', 'until', 'before', 'filter'];
 
 /** Gives each map with indexes its property `by`. */
 export function addIndexes(state: object, declared: readonly DeclaredIndex[], access: IndexAccess): void {
@@ -99,30 +104,37 @@ class RangeReader {
   }
 
   /** @param maxBytes ends the page with the row that brings its stored size to this number. */
-  page(
-    options: IndexPageOptions<unknown>,
-    maxBytes = Number.POSITIVE_INFINITY,
-  ): { rows: Row[]; next: string | null } {
+  page(options: IndexPageOptions<unknown, unknown>, maxBytes = Number.POSITIVE_INFINITY): IndexPage<unknown> {
+    const index = this.#index;
     let { low, high } = this.#select('page', options, PAGE_OPTIONS);
-    const { reverse = false, limit, after = null, until = null } = options;
+    const { reverse = false, limit, after = null, until = null, before = null, filter } = options;
     this.#checkLimit(limit, 1);
-    // A cursor lies just after its position, in the direction of the read.
-    const edgeOf = (cursor: string): string => decodeCursor(this.#index, cursor) + (reverse ? '' : '\0');
-    const [lower, upper] = reverse ? [until, after] : [after, until];
+    const accepts = filter === undefined ? undefined : this.#checkFilter(filter);
+    const isBackwards = before !== null;
+    if (isBackwards && (after ?? until) !== null) {
+      const text = `a page of ${index.name} has both before and ${after === null ? 'until' : 'after'}: pass only one of them`;
+      throw new OwnRejection(ServiceReason.invalidInput, text);
+    }
+    const edgeOf = (cursor: string): string => edgeAfter(decodeCursor(index, cursor), reverse);
+    const end = before ?? until;
+    const [lower, upper] = reverse ? [end, after] : [after, end];
     if (lower !== null) low = max(low, edgeOf(lower));
     if (upper !== null) high = min(high, edgeOf(upper));
-    const maxRows = until === null ? limit : MAX_PAGE_GROWTH * limit;
-    const entries = readEntries(this.#access, this.#index, { low, high }, reverse, maxRows + 1);
-    const rows: Row[] = [];
-    let bytes = 0;
-    for (const entry of entries) {
-      if (rows.length === maxRows || bytes >= maxBytes)
-        return { rows, next: encodeCursor(this.#index, (entries[rows.length - 1] as Entry).position) };
-      const stored = this.#readStored(entry);
-      rows.push([decodeText(entry.rowKey), decodeStored(stored)]);
-      bytes += entry.rowKey.length + stored.length;
-    }
-    return { rows, next: until };
+    const isDescending = reverse !== isBackwards;
+    const scan = {
+      range: { low, high },
+      isDescending,
+      limit,
+      hasFixedEnd: until !== null,
+      maxBytes,
+      accepts,
+    };
+    const { rows, stop } = scanPage(this.#access, index, scan);
+    const cursor = stop === null ? null : encodeCursor(index, stop[isBackwards ? 1 : 0].position);
+    // The given cursors come back unchanged, because clients compare them as strings.
+    return isBackwards
+      ? { rows: rows.reverse(), next: before, previous: cursor }
+      : { rows, next: cursor ?? until, previous: after };
   }
 
   /** Checks the options of a method, and returns the positions within their bounds. */
@@ -174,19 +186,18 @@ class RangeReader {
       throw misuse(this.#index, `limit is ${String(limit)}, but must be an integer from ${least}`);
   }
 
-  #readRow(entry: Entry): Row {
-    return [decodeText(entry.rowKey), decodeStored(this.#readStored(entry))];
+  #checkFilter(filter: unknown): (row: Row) => boolean {
+    if (typeof filter !== 'function') throw misuse(this.#index, 'filter must be a function');
+    return ([key, value]) => {
+      const verdict = filter(value, key);
+      // A promise is truthy, so it would accept every row.
+      if (!dismissPromise(verdict)) return Boolean(verdict);
+      throw misuse(this.#index, 'filter returned a promise, but must be synchronous');
+    };
   }
 
-  #readStored({ rowKey }: Entry): string {
-    const { store, reads } = this.#access.scope;
-    const key = this.#index.mapPrefix + rowKey;
-    /* mark: records-indexed-row */ reads?.addKey(key);
-    const stored = store.get(key);
-    if (stored !== undefined) return stored;
-    throw new RangeError(
-      `${describeIndex(this.#index)} has an entry without a row: drop the index, and declare it again`,
-    );
+  #readRow(entry: Entry): Row {
+    return [decodeText(entry.rowKey), decodeStored(readStoredRow(this.#access, this.#index, entry))];
   }
 }
 
