@@ -21,6 +21,9 @@ catalogs:
     '@hono/node-server':
       specifier: 2.2.0
       version: 2.2.0
+    '@noble/ciphers':
+      specifier: 2.5.0
+      version: 2.5.0
     '@noble/hashes':
       specifier: 2.5.1
       version: 2.5.1
@@ -268,6 +271,9 @@ importers:
       '@hono/node-server':
         specifier: 2.2.0
         version: 2.2.0(hono@5.0.9)
+      '@noble/ciphers':
+        specifier: 2.5.0
+        version: 2.5.0
       '@noble/hashes':
         specifier: 2.5.1
         version: 2.5.1
@@ -883,6 +889,9 @@ importers:
 
   packages/machine:
     dependencies:
+      '@noble/ciphers':
+        specifier: 'catalog:'
+        version: 2.5.0
       '@smalti/collections':
         specifier: workspace:*
         version: link:../collections
@@ -3072,6 +3081,10 @@ packages:
     resolution: {integrity: sha512-PRBiOqK4mcR0rvm6nybO7pSOYRR2Zza0+43UK2IvbVGelzMqZViiZJmOWGuWOX678QKESO6YrHx36z43nSS6iQ==}
     cpu: [x64]
     os: [win32]
+
+  '@noble/ciphers@2.5.0':
+    resolution: {integrity: sha512-8GB6VZwFrAex77/Mu3UBHhoTKxod8lc0yXxoGyhhyp9uXDLBVE4LoIQCJyOcQInmU7s7GcT0jqa3Vm7aTu7Xww==}
+    engines: {node: '>= 20.19.0'}
 
   '@noble/hashes@2.5.1':
     resolution: {integrity: sha512-mhnBGOEFngMqupzVZ3fN0kiDrb5SMM9mXnG3FE4FlUSR+wRlaUr1P5GGvTc7aaiZfW5ZtDwPMILuy7IyNpIE4g==}
@@ -6164,6 +6177,8 @@ snapshots:
 
   '@msgpackr-extract/msgpackr-extract-win32-x64@3.0.7':
     optional: true
+
+  '@noble/ciphers@2.5.0': {}
 
   '@noble/hashes@2.5.1': {}
 

@@ -27,6 +27,7 @@ catalog:
   "@fastify/cookie": 11.1.6
   "@fastify/session": 11.2.2
   "@hono/node-server": 2.2.0
+  "@noble/ciphers": 2.5.0
   "@noble/hashes": 2.5.1
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/context-async-hooks": 3.2.0

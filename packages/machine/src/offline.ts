@@ -15,6 +15,7 @@ import { fromTagged, toTagged } from './values/json.ts';
 import { decodeStored, encodeStored, valueCodec } from './values/value-codec.ts';
 
 export { CATALOG_KEY, STAMP_KEY } from './indexes/catalog.ts';
+export { checkSecretRow, SECRET_KEY } from './indexes/cursor-secret.ts';
 export { checkCatalogRow, ENTRY_KEY_RANGE, isRebuiltKey, stampCommand } from './indexes/stored-indexes.ts';
 export { IndexTrust } from './indexes/trust.ts';
 export { checkHiddenRow, holdCommand, summarizeTasks, type TaskSummary } from './tasks/stored-tasks.ts';

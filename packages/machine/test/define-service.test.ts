@@ -620,6 +620,8 @@ describe('the switch from defineMachine', () => {
 describe('the bytes of a service', () => {
   it('never change, and defineMachine refuses them', () => {
     const replica = new ServiceReplica(service);
+    // The first writes of a state also hold the secret of its cursors.
+    replica.round(call(() => {}));
     const write = call((m) => {
       m.clear();
       m.set('a', 1);
@@ -635,7 +637,7 @@ describe('the bytes of a service', () => {
       replica.roundCall(replica.hooks.fromOutside('command', raw('run', 1), client)).command,
       replica.roundCall(replica.hooks.fromOutside('command', raw('run', 1), { ...client, sentAtIndex: 9 }))
         .command,
-      ...replica.log,
+      ...replica.log.slice(1),
     ];
     expect(samples.map(replica.hooks.sentAtIndex)).toEqual([0, 9, 0, 0]);
     expect(samples.map(hex)).toEqual(
@@ -650,7 +652,7 @@ describe('the bytes of a service', () => {
       expect(commands.encode(commands.decode(bytes))).toEqual(bytes);
       expect(() => machine.codecs.commands.decode(bytes)).toThrow();
     }
-    const rows = replica.machine.createSnapshot(1).items(0, 1);
+    const rows = replica.machine.createSnapshot(1).items(1, 2);
     expect(rows.map(({ key, value }) => [hex(key), hex(value)])).toEqual([['407365727669636500', '03']]);
   });
 });

@@ -26,6 +26,8 @@ const service = cardService((map) =>
 function open(): IndexedReplica {
   const replica = new IndexedReplica(service);
   replica.term = 2;
+  // The sample is older than the activation, so its cursors are plain.
+  replica.activation = 0;
   replica.apply([encodeWrites('write', 0, valueCodec.encode(undefined), { ranges: [], keys: SAMPLE.rows })]);
   return replica;
 }

@@ -32,8 +32,9 @@ const notes = defineService({
 
 /** A replica with the notes `0`, `1` and so on. In the pattern, `x` is a shown note and `.` a hidden one. */
 class Notes extends ServiceReplica {
-  constructor(pattern: string, text = '') {
+  constructor(pattern: string, { text = '', hasPlainCursors = false } = {}) {
     super(notes, { maxCommandBytes: 2 ** 24, cluster: () => 'a' });
+    if (hasPlainCursors) this.activation = 0;
     const rows = [...pattern].map((each, rank): [string, Note] => [
       `${rank}`,
       { rank, isHidden: each === '.', text },
@@ -62,8 +63,9 @@ describe('a filtered page', () => {
       pattern,
       fc.integer({ min: 1, max: 4 }),
       fc.boolean(),
-      (rows, limit, reverse) => {
-        const replica = new Notes(rows);
+      fc.boolean(),
+      (rows, limit, reverse, hasPlainCursors) => {
+        const replica = new Notes(rows, { hasPlainCursors });
         const ranks = [...rows].flatMap((each, rank) => (each === 'x' ? [rank] : []));
         if (reverse) ranks.reverse();
         const chunk = (at: number) => ranks.slice(at * limit, (at + 1) * limit);
@@ -103,7 +105,7 @@ describe('a filtered page', () => {
   });
 
   it('stops after 4 MiB of rejected rows', () => {
-    const replica = new Notes('.....x', 'a'.repeat(2 ** 20));
+    const replica = new Notes('.....x', { text: 'a'.repeat(2 ** 20) });
     const { ranks, next } = replica.shown({ limit: 1 });
     expect([ranks, replica.shown({ limit: 1, after: next }).ranks]).toEqual([[], [5]]);
   });

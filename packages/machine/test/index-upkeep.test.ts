@@ -42,7 +42,7 @@ function install(from: IndexedReplica, term: number, cluster = 'a'): IndexedRepl
 describe('the catalog', () => {
   it('is absent from a service without indexes', () => {
     const replica = new IndexedReplica(plain).fill(1);
-    expect([replica.build(), replica.storedKeys, replica.indexes]).toEqual([0, 2, []]);
+    expect([replica.build(), replica.storedKeys, replica.indexes]).toEqual([0, 3, []]);
   });
 
   it('is maintained and enforced by a leader whose code declares nothing', () => {
@@ -73,8 +73,8 @@ describe('the catalog', () => {
     const replica = declaring.successor(plain);
     expect(await replica.hooks.dropIndex(replica.group, RANK)).toBe(true);
     expect(await replica.hooks.dropIndex(replica.group, RANK)).toBe(false);
-    // The rows, the switch, the catalog and the stamp remain.
-    expect([replica.build(), replica.storedKeys]).toEqual([3, 4_503]);
+    // The rows, the switch, the secret of cursors, the catalog and the stamp remain.
+    expect([replica.build(), replica.storedKeys]).toEqual([3, 4_504]);
   });
 
   it('takes no id whose entries were loaded without it', () => {
@@ -82,7 +82,7 @@ describe('the catalog', () => {
     replica.applyOldWrite('@i1\0\x01ghost', 1);
     const leader = replica.successor(byRank);
     leader.build();
-    expect([states(leader), leader.keys('byRank'), leader.storedKeys]).toEqual(['ready', ['r0', 'r1'], 7]);
+    expect([states(leader), leader.keys('byRank'), leader.storedKeys]).toEqual(['ready', ['r0', 'r1'], 8]);
   });
 
   it('is the only row of the indexes that a dump needs, and is validated', () => {
@@ -143,7 +143,7 @@ describe('the trust in indexes', () => {
     leader.build();
     expect([leader.keys('byRank', [], { limit: 2 }), leader.storedKeys]).toEqual([
       ['y', 'x'],
-      2 * (LARGE + 2) + 4,
+      2 * (LARGE + 2) + 5,
     ]);
   });
 

@@ -274,7 +274,7 @@ describe('the stored rows', () => {
     expect(rows.flatMap((row) => checkHiddenRow(...row))).toEqual(
       rows.filter(([key]) => key.startsWith('@due')),
     );
-    for (const [key] of rows)
+    for (const [key] of rows.filter(([each]) => !each.startsWith('@cursor')))
       for (const value of [null, [], {}])
         expect(() => checkHiddenRow(key, encodeStored(value))).toThrow('must have');
   });

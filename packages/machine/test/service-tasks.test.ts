@@ -102,6 +102,7 @@ describe('the built-in calls', () => {
     const hex = (value = '') => Buffer.from(value, 'latin1').toString('hex');
     expect(writes.map(([key, value]) => `${key.replaceAll('\0', '|')}=${hex(value)}`)).toMatchInlineSnapshot(`
       [
+        "@cursor|secret=0d02036b65790a10000000000000000000000000000000000a7265616473506c61696e02",
         "@tasks|a=0c070905312e302e3709046d61696c0a010304100410040001",
         "@due|pmail|00000000000010a=0c020905312e302e370400",
         "@due|pmail|00000000000010a=",

@@ -61,7 +61,7 @@ export const zones: readonly Zone[] = [
   {
     folder: 'packages/machine/src',
     portsOnly: true,
-    mayImport: [core, coreInternal, '@smalti/collections', '@smalti/keyspace'],
+    mayImport: [core, coreInternal, '@smalti/collections', '@smalti/keyspace', '@noble/ciphers'],
   },
   {
     folder: 'packages/collections/src',

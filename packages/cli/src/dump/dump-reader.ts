@@ -5,6 +5,7 @@ import { parseExactJson } from '@smalti/machine/internal';
 import {
   checkCatalogRow,
   checkHiddenRow,
+  checkSecretRow,
   HIDDEN_PREFIX,
   isDerivedKey,
   isRebuiltKey,
@@ -150,6 +151,7 @@ export class DumpReader {
     const [key, value] = toStoredRow(row);
     if (isRebuiltKey(key)) return row.map;
     checkCatalogRow(key, value);
+    checkSecretRow(key, value);
     this.#sorter.add(key, this.#lineNumber, value);
     if (key.startsWith(HIDDEN_PREFIX))
       for (const derived of checkHiddenRow(key, value))

@@ -6,8 +6,9 @@ import { type HandlerScope, PREFIX_END } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';
 import { decodeText } from '../values/binary-string.ts';
 import { countKeys, type Index, type Layout, readProgress } from './catalog.ts';
+import { decodePlainCursor, encodePlainCursor, PLAIN_CURSORS } from './cursors.ts';
 import { type IndexAccess, readEntries } from './entry-reads.ts';
-import { decodeCursor, encodeCursor, IndexReader } from './index-reader.ts';
+import { IndexReader } from './index-reader.ts';
 import { firstRow, rowsOf } from './index-work.ts';
 import type { ReplicaIndexes } from './replica-indexes.ts';
 
@@ -62,7 +63,10 @@ function describeProgress(store: AnyStore, index: Index) {
   };
 }
 
-/** Implements `IndexHooks.indexRows`. Its cursors travel in URLs, so long positions are shortened. */
+/**
+ * Implements `IndexHooks.indexRows`. An operator may see every row, so its cursors are plain. They travel in
+ * URLs, so long positions are shortened.
+ */
 export function readIndexRows(
   replica: ReplicaIndexes,
   scope: HandlerScope,
@@ -82,7 +86,7 @@ export function readIndexRows(
   }
   const [access, index] = [readOnlyAccess(replica, scope), { ...layout, name, isUnique: false }];
   const convert = (cursor: string | null | undefined, change: (position: string) => string): string | null =>
-    cursor == null ? null : encodeCursor(index, change(decodeCursor(index, cursor)));
+    cursor == null ? null : encodePlainCursor(index, change(decodePlainCursor(index, cursor)));
   const positionsWith = (prefix: string): string[] =>
     readEntries(
       access,
@@ -93,7 +97,8 @@ export function readIndexRows(
     ).map(({ position }) => position);
   try {
     const after = convert(page.after, (short) => resolveShortCursor(short, positionsWith, page.reverse));
-    const { rows, next } = new IndexReader(access, index).where(...values).page({ ...page, after }, maxBytes);
+    const range = new IndexReader(access, PLAIN_CURSORS, index).where(...values);
+    const { rows, next } = range.page({ ...page, after }, maxBytes);
     return { rows, next: convert(next, toShortCursor) };
   } catch (error) {
     if (error instanceof TypeError) throw new SmaltiError('BAD_OPTION', error.message);

@@ -1,15 +1,20 @@
-// The leader uses this file to stamp the state, and to send the steps of its background work one at a time.
-// It is independent of the task runner, so a hold of the tasks does not stop it.
+// The leader uses this file to stamp the state, to give it a secret for cursors, and to send the steps of its
+// background work one at a time. It is independent of the task runner, so a hold of the tasks does not stop
+// it.
 import { onAbort, RejectCommand, type Timer } from '@smalti/core';
-import type { TaskRunnerHost } from '@smalti/core-internal';
+import { isActivated, type TaskRunnerHost } from '@smalti/core-internal';
 import type { AnyStore } from '../store/writes.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { STAMP_KEY } from './catalog.ts';
+import { SECRET_KEY } from './cursor-secret.ts';
 import { encodeIndexCall } from './index-calls.ts';
 import { findStep } from './index-work.ts';
 import type { ReplicaIndexes } from './replica-indexes.ts';
 
-/** A builder that waits for memory, for a change of rows or for a version looks again after this time. */
+/**
+ * A builder that waits for memory, for a change of rows, for a version or for the activation looks again
+ * after this time.
+ */
 const WAIT_MS = 1000;
 /** A rejected step is a log entry, so it is repeated less often. */
 const REJECTED_STEP_WAIT_MS = 10_000;
@@ -79,22 +84,38 @@ export class IndexBuilder {
 
   /** Returns the milliseconds until a step may be possible, or null if no work is left. */
   #findWork(): number | null {
-    const { indexes, runs, leadership, currentState, logsWrites, freeBytes } = this.#deps;
+    const { runs, leadership, currentState } = this.#deps;
     if (leadership.signal.aborted) return null;
     const { host } = runs;
     const store = currentState();
     try {
-      if (!indexes.isInUse(store)) return null;
-      if (!logsWrites()) return WAIT_MS;
-      if (store.get(STAMP_KEY) !== indexes.stampFor(host.applied().term)) return 0;
-      const limits = { freeBytes: freeBytes(), maxCommandBytes: host.maxCommandBytes };
-      const step = findStep(store, indexes.readCatalog(store), limits);
-      if (step === null) return null;
-      // A step would use up the changes that a paged node may apply meanwhile, and so delay all other writes.
-      if (host.isPaced?.()) return PACED_WAIT_MS;
-      return step === 'later' ? WAIT_MS : 0;
+      const secretMs = this.#findSecretWork(store);
+      return secretMs === 0 ? 0 : (this.#findIndexWork(store) ?? secretMs);
     } finally {
       host.checkReads();
     }
+  }
+
+  /** A service without indexes needs a secret too, because a follower's code may declare the first. */
+  #findSecretWork(store: AnyStore): number | null {
+    const { runs, logsWrites } = this.#deps;
+    if (store.get(SECRET_KEY) !== undefined) return null;
+    if (!logsWrites() || !isActivated({ activation: runs.host.activation() })) return WAIT_MS;
+    // The first writes to an empty state bring the secret.
+    return store.length === 0 ? null : 0;
+  }
+
+  #findIndexWork(store: AnyStore): number | null {
+    const { indexes, runs, logsWrites, freeBytes } = this.#deps;
+    const { host } = runs;
+    if (!indexes.isInUse(store)) return null;
+    if (!logsWrites()) return WAIT_MS;
+    if (store.get(STAMP_KEY) !== indexes.stampFor(host.applied().term)) return 0;
+    const limits = { freeBytes: freeBytes(), maxCommandBytes: host.maxCommandBytes };
+    const step = findStep(store, indexes.readCatalog(store), limits);
+    if (step === null) return null;
+    // A step would use up the changes that a paged node may apply meanwhile, and so delay all other writes.
+    if (host.isPaced?.()) return PACED_WAIT_MS;
+    return step === 'later' ? WAIT_MS : 0;
   }
 }

@@ -14,6 +14,7 @@ import { decodeText } from '../values/binary-string.ts';
 import { decodeStored } from '../values/value-codec.ts';
 import { setOwn } from '../values/value-reader.ts';
 import type { DeclaredIndex, Layout } from './catalog.ts';
+import type { Cursors } from './cursors.ts';
 import { encodeValue } from './entry-keys.ts';
 import {
   countEntries,
@@ -23,11 +24,7 @@ import {
   readEntries,
   readStoredRow,
 } from './entry-reads.ts';
-import { edgeAfter, type Row, scanPage } from './page-scan.ts';
-
-// Node.js and browsers both have these functions.
-declare function btoa(binary: string): string;
-declare function atob(base64: string): string;
+import { type Row, scanPage } from './page-scan.ts';
 
 type NamedIndex = Layout & Pick<DeclaredIndex, 'name' | 'isUnique'>;
 
@@ -36,26 +33,33 @@ const LIST_OPTIONS = [...BOUNDS, 'reverse', 'limit'];
 const PAGE_OPTIONS = [...LIST_OPTIONS, 'after', 'until', 'before', 'filter'];
 
 /** Gives each map with indexes its property `by`. */
-export function addIndexes(state: object, declared: readonly DeclaredIndex[], access: IndexAccess): void {
+export function addIndexes(
+  state: object,
+  declared: readonly DeclaredIndex[],
+  access: IndexAccess,
+  cursors: Cursors,
+): void {
   for (const index of declared) {
     const map = Reflect.get(state, index.map) as { by?: Record<string, unknown> };
     map.by ??= {};
-    setOwn(map.by, index.name, new IndexReader(access, index));
+    setOwn(map.by, index.name, new IndexReader(access, cursors, index));
   }
 }
 
 /** Implements `MapIndex` and `UniqueIndex`. */
 export class IndexReader {
   readonly #access: IndexAccess;
+  readonly #cursors: Cursors;
   readonly #index: NamedIndex;
 
-  constructor(access: IndexAccess, index: NamedIndex) {
+  constructor(access: IndexAccess, cursors: Cursors, index: NamedIndex) {
     this.#access = access;
+    this.#cursors = cursors;
     this.#index = index;
   }
 
   where(...values: unknown[]): RangeReader {
-    return new RangeReader(this.#access, this.#index, values);
+    return new RangeReader(this.#access, this.#cursors, this.#index, values);
   }
 
   get(...values: unknown[]): Row | undefined {
@@ -80,13 +84,15 @@ export class IndexReader {
 /** Implements `IndexRange`. */
 class RangeReader {
   readonly #access: IndexAccess;
+  readonly #cursors: Cursors;
   readonly #index: NamedIndex;
   readonly #valueCount: number;
   /** The parts of the given values. */
   readonly #prefix: string;
 
-  constructor(access: IndexAccess, index: NamedIndex, values: readonly unknown[]) {
+  constructor(access: IndexAccess, cursors: Cursors, index: NamedIndex, values: readonly unknown[]) {
     this.#access = access;
+    this.#cursors = cursors;
     this.#index = index;
     this.#valueCount = values.length;
     this.#prefix = values.map((value, at) => this.#encode('where', value, at)).join('');
@@ -115,11 +121,11 @@ class RangeReader {
       const text = `a page of ${index.name} has both before and ${after === null ? 'until' : 'after'}: pass only one of them`;
       throw new OwnRejection(ServiceReason.invalidInput, text);
     }
-    const edgeOf = (cursor: string): string => edgeAfter(decodeCursor(index, cursor), reverse);
+    const list = { index, prefix: this.#prefix, reverse };
     const end = before ?? until;
     const [lower, upper] = reverse ? [end, after] : [after, end];
-    if (lower !== null) low = max(low, edgeOf(lower));
-    if (upper !== null) high = min(high, edgeOf(upper));
+    if (lower !== null) low = max(low, this.#cursors.decode(list, lower));
+    if (upper !== null) high = min(high, this.#cursors.decode(list, upper));
     const isDescending = reverse !== isBackwards;
     const scan = {
       range: { low, high },
@@ -130,7 +136,7 @@ class RangeReader {
       accepts,
     };
     const { rows, stop } = scanPage(this.#access, index, scan);
-    const cursor = stop === null ? null : encodeCursor(index, stop[isBackwards ? 1 : 0].position);
+    const cursor = stop === null ? null : this.#cursors.encode(list, stop, isBackwards);
     // The given cursors come back unchanged, because clients compare them as strings.
     return isBackwards
       ? { rows: rows.reverse(), next: before, previous: cursor }
@@ -199,33 +205,6 @@ class RangeReader {
   #readRow(entry: Entry): Row {
     return [decodeText(entry.rowKey), decodeStored(readStoredRow(this.#access, this.#index, entry))];
   }
-}
-
-/** A cursor is safe in a URL. It has no id, so it outlives a rebuild. */
-export function encodeCursor(layout: Layout, position: string): string {
-  return (
-    cursorPrefixOf(layout) + btoa(position).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
-  );
-}
-
-/** A forged cursor is harmless, because every position only narrows a range. */
-export function decodeCursor(index: NamedIndex, cursor: unknown): string {
-  const prefix = cursorPrefixOf(index);
-  try {
-    if (typeof cursor === 'string' && cursor.startsWith(prefix))
-      return atob(cursor.slice(prefix.length).replaceAll('-', '+').replaceAll('_', '/'));
-  } catch {
-    // The rejection below covers invalid Base64 too.
-  }
-  const text = `the cursor is invalid, or belongs to another index than ${index.name}: pass the next of an earlier page, or start again without a cursor`;
-  throw new OwnRejection(ServiceReason.invalidInput, text);
-}
-
-/** Returns the FNV-1a hash of the definition, and a separator. */
-function cursorPrefixOf({ identity }: Layout): string {
-  let hash = 0x811c_9dc5;
-  for (let i = 0; i < identity.length; i++) hash = Math.imul(hash ^ identity.charCodeAt(i), 0x0100_0193);
-  return `${(hash >>> 0).toString(36)}.`;
 }
 
 function misuse({ map, name }: NamedIndex, text: string): TypeError {

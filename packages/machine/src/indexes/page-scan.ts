@@ -35,11 +35,14 @@ export interface PageScan {
   readonly accepts: ((row: Row) => boolean) | undefined;
 }
 
+/** The neighbours between which a page stops, in the order of its scan. */
+export type PageStop = readonly [last: Entry, following: Entry];
+
 export interface ScannedPage {
   /** The rows are in the order of the scan. */
   readonly rows: Row[];
-  /** The neighbours between which the page stops, or null if it has reached the end of its range. */
-  readonly stop: readonly [last: Entry, following: Entry] | null;
+  /** It is null if the page has reached the end of its range. */
+  readonly stop: PageStop | null;
 }
 
 /** A full page looks ahead for one more accepted row, so that it is rarely followed by an empty one. */
@@ -66,8 +69,8 @@ export function scanPage(access: IndexAccess, layout: Layout, scan: PageScan): S
     const isFull = rows.length === maxRows || bytes >= maxBytes;
     if (isFull && accepts === undefined) return stopAfter(lastAccepted);
     if (at - rows.length >= slack * MAX_REJECTED_ROWS || rejectedBytes >= slack * MAX_REJECTED_BYTES)
-      return stopAfter(isFull ? lastAccepted : at - 1);
-    const stored = readStoredRow(access, layout, entry);
+      return /* mark: stop-at-bound */ stopAfter(isFull ? lastAccepted : at - 1);
+    const stored = /* mark: reads-candidate */ readStoredRow(access, layout, entry);
     const row: Row = [decodeText(entry.rowKey), decodeStored(stored)];
     if (accepts?.(row) === false) rejectedBytes += entry.rowKey.length + stored.length;
     else if (isFull) return stopAfter(lastAccepted);

@@ -6,6 +6,7 @@ import { type ApplyContext, ByteWriter } from '@smalti/core';
 import type { SessionKey } from '@smalti/core-internal';
 import {
   type CommandTurns,
+  isActivated,
   joinIssues,
   type RoundCall,
   type ServiceHost,
@@ -27,6 +28,8 @@ import {
   serviceCall,
   viewCommand,
 } from '../formats/service-codecs.ts';
+import { ensureSecret } from '../indexes/cursor-secret.ts';
+import { CallCursors } from '../indexes/cursors.ts';
 import { INDEX_CALL, type IndexCall, runIndexCall } from '../indexes/index-calls.ts';
 import { addIndexes } from '../indexes/index-reader.ts';
 import { IndexingWriteSet } from '../indexes/indexing-write-set.ts';
@@ -134,6 +137,9 @@ export class CommandRunner implements Batch<Uint8Array> {
     const scope = this.#openScope(context.at.term, beforeRead);
     this.#lastScope = scope;
     try {
+      // An older state gets its secret from a step, because a command may have to pass on a full node.
+      if (isActivated(context) && (this.#deps.fork.length === 0 || isIndexStep(call)))
+        ensureSecret(scope, this.#host.random);
       const command =
         call.builtIn === undefined
           ? this.#encodeRun(call, scope, this.#runHandler(call, scope, context))
@@ -230,7 +236,8 @@ export class CommandRunner implements Batch<Uint8Array> {
     const handler = findHandler(operation, context.version);
     const input = checkedInput('command', call, pendingSchema(table, call, operation));
     const state = createState(table.maps, MapWriter, scope);
-    if (scope instanceof IndexingWriteSet) addIndexes(state, scope.replica.declared, scope);
+    if (scope instanceof IndexingWriteSet)
+      addIndexes(state, scope.replica.declared, scope, new CallCursors(scope, call));
     const ofCall = this.#createContext(call, scope, context);
     const given = scheduledAt === undefined ? ofCall : { ...ofCall, scheduledAt };
     const result = encodeResult(handler(state, input, given), this.#resultWriter);
@@ -298,6 +305,10 @@ export function createCommandTurns(runs: LimitedRuns): CommandTurns {
     due: () => flows.due(),
     nextMs: () => flows.nextMs(),
   };
+}
+
+function isIndexStep({ builtIn }: Call): boolean {
+  return builtIn?.[0] === INDEX_CALL && builtIn[2] === 'step';
 }
 
 function encodeBuiltIn(name: string, result: unknown, scope: WriteSet): Uint8Array {

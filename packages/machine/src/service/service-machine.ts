@@ -51,6 +51,7 @@ import {
   serviceCall,
 } from '../formats/service-codecs.ts';
 import { CATALOG_KEY } from '../indexes/catalog.ts';
+import { CallCursors } from '../indexes/cursors.ts';
 import { listIndexes, readIndexRows, readOnlyAccess } from '../indexes/index-admin.ts';
 import { IndexBuilder } from '../indexes/index-builder.ts';
 import { dropIndex } from '../indexes/index-calls.ts';
@@ -451,7 +452,8 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
     const state = createState(this.#table.maps, MapReader, scope);
     const { declared } = this.#indexes;
-    if (declared.length > 0) addIndexes(state, declared, readOnlyAccess(this.#indexes, scope));
+    if (declared.length > 0)
+      addIndexes(state, declared, readOnlyAccess(this.#indexes, scope), new CallCursors(scope, call));
     let rejection: RejectCommand | undefined;
     const context: QueryContext = {
       caller: call.caller || null,

@@ -22,7 +22,7 @@ import type {
 import type { CallerOptions, TaskControls } from '@smalti/machine/internal';
 import type { MemberOptions } from '@smalti/node/internal/types';
 import { nodePlatform, toLogger } from '@smalti/platform-node';
-import { Simulation } from '@smalti/simulator';
+import { SimRandom, Simulation } from '@smalti/simulator';
 import { COMMAND_OPTIONS, QUERY_OPTIONS } from '../machine-member.ts';
 import { callsWithCaller, isServiceDefinition } from '../service-member.ts';
 import { invalidOption } from './test-cluster.ts';
@@ -116,6 +116,7 @@ export class TestService<Commands, Queries> {
     checkMachineDescriptor(this.#machine.descriptor);
     this.#hooks = serviceOf(this.#machine) as ServiceHooks;
     const { ports } = this.#simulation.node('service');
+    const secrets = new SimRandom(seed);
     const realClock = nodePlatform().clock;
     const hostLogger = toLogger(logger);
     diagnosticsOf(this.#machine)?.warnTo(hostLogger);
@@ -128,6 +129,8 @@ export class TestService<Commands, Queries> {
           // An action may await real I/O, so its timeout needs real time.
           setTimer: (ms, fire) => realClock.setTimer(ms, fire),
         },
+        // The secret of cursors has its own generator, so that it does not shift the numbers of a seed.
+        random: { next: () => ports.random.next(), bytes: (length) => secrets.bytes(length) },
         logger: hostLogger,
         watchdog: testWatchdog(),
         version: () => this.#machine.version,
