@@ -1,11 +1,12 @@
 import { badOption, CALL_OPTIONS, type CallOptions, readOptions } from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
 import { synchronous, wrongResult } from '@smalti/core/internal';
-import { ANY_SERVICE, type OptionNames } from '@smalti/core-internal';
+import { ANY_SERVICE, inputSorterOf, type OptionNames } from '@smalti/core-internal';
 import type { MachineDefinition } from '@smalti/machine';
-import type { ServiceDefinition } from '@smalti/machine/internal';
+import { type ServiceDefinition, withSortedInput } from '@smalti/machine/internal';
 import { Connection } from './connection.ts';
 import { hostPlatform } from './host/host-platform.ts';
+import type { LinkOptions } from './link.ts';
 import { CLIENT_PATH } from './protocol/limits.ts';
 import { ServiceClient } from './service-client.ts';
 import { DefinedClient, MachineClient, type MachineCodecs, SmaltiClient } from './smalti-client.ts';
@@ -118,7 +119,9 @@ export async function connectSmalti(
       "the result of defineMachine, or a function that returns the state machine's signature, commands, queries and results",
     );
   const custom = machine === undefined || isDefinition(machine) ? machine : createMachineCodecs(machine);
-  const connection = await openConnection(WHERE, addresses, rest, custom?.signature);
+  const commands = (typeof custom === 'function' ? custom.codecs : custom)?.commands;
+  const expected = { machine: custom?.signature, sortInput: inputSorterOf(commands) };
+  const connection = await openConnection(WHERE, addresses, rest, expected);
   if (custom === undefined) return new SmaltiClient(connection);
   return typeof custom === 'function'
     ? new DefinedClient(connection, custom)
@@ -160,18 +163,19 @@ export async function connectService<Service extends ServiceTypes>(
 > {
   const where = 'connectService';
   const known = readOptions(where, options, OPTION_NAMES);
-  return new ServiceClient(await openConnection(where, addresses, known, ANY_SERVICE));
+  const expected = { machine: ANY_SERVICE, sortInput: withSortedInput };
+  return new ServiceClient(await openConnection(where, addresses, known, expected));
 }
 
 /**
  * @param where the name of the public function, for error messages.
- * @param signature identifies the expected state machine, and is undefined for the keyspace.
+ * @param expected describes the state machine. Its members are undefined for the keyspace.
  */
 async function openConnection(
   where: string,
   addresses: string | readonly string[],
   { password, ticket, ca, logger, ...call }: ConnectOptions,
-  signature: string | undefined,
+  expected: Pick<LinkOptions, 'machine' | 'sortInput'>,
 ): Promise<Connection> {
   const urls = parseAddresses(where, addresses);
   if (password !== undefined && typeof password !== 'string')
@@ -187,7 +191,7 @@ async function openConnection(
     // A node ignores the whitespace around a password, such as the newline at the end of a file.
     password: password?.trim(),
     ticket,
-    machine: signature,
+    ...expected,
   });
   await connection.open(call);
   return connection;

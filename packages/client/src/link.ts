@@ -1,4 +1,5 @@
 import { backoffMs, SmaltiError, type Timer, withJitter } from '@smalti/core';
+import type { InputSorter } from '@smalti/core-internal';
 import { Credentials, type TicketSource } from './credentials.ts';
 import { type Candidate, NodeSearch } from './node-search.ts';
 import type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
@@ -11,7 +12,7 @@ import {
   toError,
   type Welcome,
 } from './protocol/frames.ts';
-import { FRAME_BYTES, PROTOCOL_VERSION } from './protocol/limits.ts';
+import { FRAME_BYTES, ORDERED_KEYS_VERSION, PROTOCOL_VERSION } from './protocol/limits.ts';
 import { isRefusal, RefusalCounter } from './refusals.ts';
 
 export interface LinkOptions {
@@ -20,6 +21,8 @@ export interface LinkOptions {
   readonly ticket?: TicketSource | undefined;
   /** The signature of a custom state machine. */
   readonly machine?: string | undefined;
+  /** Only a client whose codecs keep the order of keys has this function. */
+  readonly sortInput?: InputSorter | undefined;
 }
 
 /** How closely the link watches its node, in milliseconds. */
@@ -235,10 +238,11 @@ export class Link {
    * is down, or goes down before the node receives the request.
    */
   send(request: OutgoingRequest, payloadBytes = 0): void {
-    if (!this.isUp) return;
+    if (this.welcome === null) return;
+    const sortInput = this.welcome.version < ORDERED_KEYS_VERSION ? this.#options.sortInput : undefined;
     if (this.#outboxBytes + payloadBytes > FRAME_BYTES) this.#flush();
     if (this.#outbox.length === 0) void Promise.resolve().then(() => this.#flush());
-    this.#outbox.push(request);
+    this.#outbox.push(sortInput === undefined ? request : withSortedInputs(request, sortInput));
     this.#outboxBytes += payloadBytes + REQUEST_OVERHEAD_BYTES;
   }
 
@@ -402,8 +406,9 @@ export class Link {
   }
 
   #encodeHello(ticket: string): Uint8Array {
-    const { password = '', machine = '' } = this.#options;
-    const versions = { minVersion: PROTOCOL_VERSION, maxVersion: PROTOCOL_VERSION };
+    const { password = '', machine = '', sortInput } = this.#options;
+    const maxVersion = sortInput === undefined ? PROTOCOL_VERSION : ORDERED_KEYS_VERSION;
+    const versions = { minVersion: PROTOCOL_VERSION, maxVersion };
     const hello = { ...versions, password, ticket, machine, cluster: this.cluster, seen: this.seen };
     return encodeClientFrame([{ hello }]);
   }
@@ -612,4 +617,11 @@ export class Link {
     this.#handleFrame(frame);
     return events;
   }
+}
+
+function withSortedInputs(request: OutgoingRequest, sortInput: InputSorter): OutgoingRequest {
+  const { write, read, observe } = request;
+  if (write?.command != null) return { ...request, write: { ...write, command: sortInput(write.command) } };
+  if (read?.query != null) return { ...request, read: { ...read, query: sortInput(read.query) } };
+  return observe == null ? request : { ...request, observe: sortInput(observe) };
 }

@@ -1,7 +1,7 @@
 import { endWith } from '@smalti/collections/internal/backend';
 import { compareBytes, onAbort } from '@smalti/core';
 import { ClosableIterator } from '@smalti/core-internal';
-import { valueCodec } from '@smalti/machine/internal';
+import { orderedValueCodec } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
 import type { Subscription } from './subscriptions.ts';
 
@@ -57,7 +57,8 @@ async function* generateResults(
       if (id === null) id = subscriptions.add(subscription);
       else link.send({ id, credit: 1 });
     });
-    if (lastBytes === null || compareBytes(bytes, lastBytes) !== 0) yield valueCodec.decode(bytes.slice());
+    if (lastBytes === null || compareBytes(bytes, lastBytes) !== 0)
+      yield orderedValueCodec.decode(bytes.slice());
     lastBytes = bytes;
   }
 }

@@ -14,7 +14,7 @@ import {
   withJitter,
 } from '@smalti/core';
 import { latin1Of } from '@smalti/keyspace/internal/wire';
-import { valueCodec } from '@smalti/machine/internal';
+import { orderedValueCodec } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
 import { Listeners } from './listeners.ts';
 import { type Reply, toError } from './protocol/frames.ts';
@@ -173,7 +173,7 @@ class QueryStore implements LiveStore<unknown> {
     this.#connection.link.send({ id, credit: 1 });
     if (failure != null) this.#publishError(toError(failure));
     else if (bytes !== undefined && (this.#bytes === null || compareBytes(bytes, this.#bytes) !== 0)) {
-      const data = valueCodec.decode(new Uint8Array(bytes));
+      const data = orderedValueCodec.decode(new Uint8Array(bytes));
       this.#publish({ data, error: undefined, isLoading: false }, new Uint8Array(bytes));
     }
   }

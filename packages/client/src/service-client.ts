@@ -4,10 +4,10 @@ import { ANY_SERVICE } from '@smalti/core-internal';
 import type { CallFunction, CallsOf, InputOf, MachineQuery, ResultOf } from '@smalti/machine';
 import {
   encodeCall,
-  inputCodec,
   type LiveQueriesOf,
+  orderedInputCodec,
+  orderedValueCodec,
   type PublicCommands,
-  valueCodec,
 } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
 import { liveQuery } from './live-query.ts';
@@ -57,8 +57,8 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
   readonly live: LiveQueriesOf<PublicCommands<Queries>, Pick<CallOptions, 'signal'>>;
   /**
    * `stores.NAME(input)` returns the {@link LiveStore} of a query, for use in a web page. An error does not
-   * end a store: the next result replaces the error. Equal inputs share one store and one subscription. The
-   * call sends nothing, so a component may make it in every render.
+   * end a store: the next result replaces the error. Equal inputs, with their keys in the same order, share
+   * one store and one subscription. The call sends nothing, so a component may make it in every render.
    */
   readonly stores: {
     readonly [Name in keyof PublicCommands<Queries>]: CallFunction<
@@ -74,7 +74,7 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
       signature: ANY_SERVICE,
       commands: callCodec,
       queries: callCodec,
-      results: valueCodec,
+      results: orderedValueCodec,
     });
     this.live = functionsByName((name) => (input: unknown, options: Pick<CallOptions, 'signal'> = {}) => {
       const { signal } = readOptions('a live query', options, { signal: true });
@@ -108,7 +108,7 @@ function functionsByName<Functions>(create: (name: string) => unknown): Function
 /** @throws SmaltiError `ENCODING` */
 function createCall(kind: 'command' | 'query', name: string, input: unknown): MachineQuery {
   try {
-    return { name, input: inputCodec.encode(input) };
+    return { name, input: orderedInputCodec.encode(input) };
   } catch (cause) {
     const text = `invalid input for the ${kind} ${name}: ${(cause as Error).message}`;
     throw new SmaltiError('ENCODING', text, { outcome: kind === 'command' ? 'not-applied' : 'none', cause });

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { encodeCall, valueCodec } from '@smalti/machine/internal';
+import { encodeCall, orderedValueCodec } from '@smalti/machine/internal';
 import { expect, it, vi } from 'vitest';
 import { CrashBackoff } from '../src/crash-backoff.ts';
 import { liveQuery } from '../src/live-query.ts';
@@ -7,7 +7,7 @@ import { type OutgoingReply, toWireFailure } from '../src/protocol/frames.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
 const BYTES = new Uint8Array(1);
-const ANSWER = { answer: { results: [valueCodec.encode(1)] } };
+const ANSWER = { answer: { results: [orderedValueCodec.encode(1)] } };
 
 /** Connects to nodes that answer writes, and pass each query to `run` with the number of its attempt. */
 async function start(run: (nodes: ScriptedNodes, attempt: number) => OutgoingReply | undefined) {
@@ -66,7 +66,7 @@ it('all viewers of a query try at the same time, and those of another name at an
   const lastSecond = async (name: string, delayMs: number) => {
     const { follow, sentAt } = await start((nodes) => crashAfter(10, nodes));
     await advance(delayMs);
-    void follow(undefined, encodeCall({ name, input: valueCodec.encode(delayMs) }));
+    void follow(undefined, encodeCall({ name, input: orderedValueCodec.encode(delayMs) }));
     await advance(200_000 - delayMs);
     vi.useRealTimers();
     return Math.floor((sentAt.at(-1) as number) / 1_000);

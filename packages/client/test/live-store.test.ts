@@ -1,5 +1,5 @@
 import { RejectCommand, SmaltiError } from '@smalti/core';
-import { valueCodec } from '@smalti/machine/internal';
+import { orderedValueCodec } from '@smalti/machine/internal';
 import { describe, expect, it, vi } from 'vitest';
 import type { LinkOptions } from '../src/link.ts';
 import { encodeNodeFrame, type OutgoingReply, toWireFailure } from '../src/protocol/frames.ts';
@@ -10,7 +10,7 @@ type Queries = { list(state: unknown, filter?: object): string[] };
 
 const LOADING = { data: undefined, error: undefined, isLoading: true };
 const ROWS = { data: ['a'], error: undefined, isLoading: false };
-const ANSWER = { answer: { results: [valueCodec.encode(['a'])] } };
+const ANSWER = { answer: { results: [orderedValueCodec.encode(['a'])] } };
 /** This reply ends a subscription. */
 const FAILURE = {
   failure: toWireFailure(new SmaltiError('REJECTED', 'broken', { cause: new RejectCommand('exception') })),
@@ -31,7 +31,8 @@ describe('a live store', () => {
     const store = client.stores.list({ a: 1, b: 2 });
     for (let a = 0; a < 10; a++) expect(client.stores.list({ a })).not.toBe(store);
     await advance(5_000);
-    expect(client.stores.list({ b: 2, a: 1 })).toBe(store);
+    expect(client.stores.list({ a: 1, b: 2 })).toBe(store);
+    expect(client.stores.list({ b: 2, a: 1 })).not.toBe(store);
     expect(store.getSnapshot()).toEqual(LOADING);
     expect(observe).not.toHaveBeenCalled();
   });
@@ -66,7 +67,7 @@ describe('a live store', () => {
       store.subscribe(() => views.add(stores.map((each) => each.getSnapshot().data).join()));
     await advance(10);
     views.clear();
-    const answer = { results: [valueCodec.encode(['b'])] };
+    const answer = { results: [orderedValueCodec.encode(['b'])] };
     const replies = nodes.requests.filter(({ observe }) => observe != null).map(({ id }) => ({ id, answer }));
     nodes.sockets[0]?.received(encodeNodeFrame({ replies, online: true }).slice());
     await advance(10);

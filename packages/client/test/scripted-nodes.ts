@@ -39,6 +39,8 @@ export class ScriptedNodes {
   /** The numbers of the connections that the client has not closed, counted from 1. */
   readonly openSockets = new Set<number>();
   isStalled: (url: string) => boolean = () => false;
+  /** The protocol version that the nodes choose. */
+  version = 1;
   isSilent = false;
   roundTripMs = 2;
   ticketLifeMs = 0;
@@ -111,7 +113,7 @@ export class ScriptedNodes {
     };
     const welcome = () => ({
       welcome: {
-        version: 1,
+        version: this.version,
         cluster: 'c',
         maxCommandBytes: 1e6,
         expiresInMs: this.ticketLifeMs,

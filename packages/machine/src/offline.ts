@@ -12,7 +12,7 @@ import type { Writes } from './store/writes.ts';
 import { DUE_MAP } from './tasks/tasks.ts';
 import { decodeText, encodeText } from './values/binary-string.ts';
 import { fromTagged, toTagged } from './values/json.ts';
-import { decodeStored, encodeStored, valueCodec } from './values/value-codec.ts';
+import { decodeStored, encodeStored, orderedValueCodec, valueCodec } from './values/value-codec.ts';
 
 export { CATALOG_KEY, STAMP_KEY } from './indexes/catalog.ts';
 export { checkSecretRow, SECRET_KEY } from './indexes/cursor-secret.ts';
@@ -47,13 +47,16 @@ export function toJsonRow([key, value]: StoredRow): JsonRow {
   return { map: text.slice(0, end), key: text.slice(end + 1), value: toTagged(decodeStored(value)) };
 }
 
-/** @throws TypeError if the map's name or the value is invalid. */
-export function toStoredRow({ map, key, value }: JsonRow): StoredRow {
+/**
+ * @param isActivated false for a state that release 0.8.0 may run, which reads only sorted keys.
+ * @throws TypeError if the map's name or the value is invalid.
+ */
+export function toStoredRow({ map, key, value }: JsonRow, isActivated: boolean): StoredRow {
   if (!MEMBER_NAME_PATTERN.test(map.startsWith(HIDDEN_PREFIX) ? map.slice(1) : map))
     throw new TypeError(
       `the map name ${JSON.stringify(map)} is invalid: use the name that state declares, without spaces or combining accents`,
     );
-  return [encodeText(`${map}\0${key}`), encodeStored(fromTagged(value))];
+  return [encodeText(`${map}\0${key}`), encodeStored(fromTagged(value), isActivated)];
 }
 
 /**
@@ -92,7 +95,7 @@ export function recordingMachine(
     version: Number.MAX_SAFE_INTEGER,
     commands: withoutCopies({ encode: encodeCommand, decode: decodeCommand }),
     queries: valueCodec,
-    results: valueCodec,
+    results: orderedValueCodec,
     query: () => undefined,
     apply(command, { at: { term } }) {
       if (command.form === undefined) return void onCall(command.name);

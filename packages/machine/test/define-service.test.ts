@@ -10,7 +10,7 @@ import {
   mapOf,
   type ServiceContext,
 } from '../src/index.ts';
-import { encodeCall, inputCodec } from '../src/internal.ts';
+import { encodeCall, orderedInputCodec } from '../src/internal.ts';
 import { Store } from '../src/store/store.ts';
 import { ServiceReplica, terminatingWatchdog } from './service-replica.ts';
 
@@ -52,7 +52,7 @@ const call = (script: Script, caller?: string) =>
 const put = (key: string, value: unknown) => call((m) => m.update(key, () => value) && 'stored');
 const dump = call((m) => [...m]);
 const raw = (name: string, input?: unknown) =>
-  service.codecs.commands.decode(encodeCall({ name, input: inputCodec.encode(input) }));
+  service.codecs.commands.decode(encodeCall({ name, input: orderedInputCodec.encode(input) }));
 const client: CallOrigin = { caller: 'ann', isLimited: true, via: 'client' };
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 const recurse = (): number => recurse() + 1;
@@ -537,7 +537,7 @@ describe('the switch from defineMachine', () => {
     const replica = new ServiceReplica(switching);
     const { hooks } = replica;
     const old = hooks.fromOutside('command', machine.command('double', 2), client);
-    const unknown = { name: 'none', since: 1, input: inputCodec.encode(1) };
+    const unknown = { name: 'none', since: 1, input: orderedInputCodec.encode(1) };
     expect(
       replica.round(
         hooks.outgoing(hooks.outgoing(raw('double', 2))),

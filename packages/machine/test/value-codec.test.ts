@@ -3,7 +3,14 @@ import { ByteWriter, DecodeError, toHex } from '@smalti/core';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, inputCodec, valueCodec } from '../src/index.ts';
-import { decodeStored, encodeStored, encodeValid, validateInput } from '../src/values/value-codec.ts';
+import {
+  decodeStored,
+  encodeStored,
+  encodeValid,
+  orderedValueCodec,
+  validateInput,
+  withSortedKeys,
+} from '../src/values/value-codec.ts';
 
 const { encode, decode } = valueCodec;
 const bytes = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
@@ -172,7 +179,7 @@ describe('the value encoding', () => {
     ['an iterator that skips elements', Object.assign([1, 2], { [Symbol.iterator]: () => [1].values() })],
     ['a false date', { [Symbol.toStringTag]: 'Date', getTime: () => 0.5 }],
   ])('refuses a result with %s', (_, value) => {
-    expect(() => encodeValid({ value })).toThrow(DecodeError);
+    expect(() => encodeValid({ value }, true)).toThrow(DecodeError);
   });
 
   it.each(['é', '€', '😀'])('encodes a text that outgrows the writer in the middle of %s', (character) => {
@@ -234,5 +241,55 @@ describe('a long text', () => {
     const encoded = encode('a'.repeat(300));
     encoded.set(bytes(end), encoded.length - end.length / 2);
     for (const read of [decode, validateInput]) expect(() => read(encoded)).toThrow(DecodeError);
+  });
+});
+
+describe('the encoding that keeps the order of keys', () => {
+  const key = fc.constantFrom(
+    '9',
+    '10',
+    '-1',
+    '01',
+    '4294967294',
+    '4294967295',
+    '',
+    '__proto__',
+    'a',
+    'B',
+    'é',
+  );
+  const objects = fc.letrec((tie) => ({
+    value: fc.oneof({ maxDepth: 3 }, fc.nat(), fc.array(tie('value'), { maxLength: 2 }), tie('object')),
+    object: fc.array(fc.tuple(key, tie('value')), { maxLength: 6 }).map(Object.fromEntries),
+  })).object;
+
+  // Logs, checkpoints and backups contain these bytes, so a row must never change.
+  it.each<[unknown, string]>([
+    [{ b: undefined, a: 1 }, '0d0201620001610401'],
+    [{ 9: null, 10: null, a: null }, '0d0302313001013901016101'],
+    [{ 9: null, 10: null, b: null, a: null }, '0d0401390102313001016201016101'],
+  ])('encodes %o as %s', (value, hex) => {
+    expect(toHex(orderedValueCodec.encode(value))).toBe(hex);
+    expect(JSON.stringify(orderedValueCodec.decode(bytes(hex)))).toBe(JSON.stringify(value));
+  });
+
+  it('keeps the order that JSON keeps, and can sort it afterwards', async () => {
+    const property = fc.property(objects, (value) => {
+      const encoded = orderedValueCodec.encode(value);
+      expect(JSON.stringify(orderedValueCodec.decode(encoded))).toBe(JSON.stringify(value));
+      expect(withSortedKeys(encoded)).toEqual(encode(value));
+    });
+    await fc.assert(property, { numRuns: 500 });
+  });
+
+  it('never changes sorted bytes by decoding and encoding them', async () => {
+    const property = fc.property(objects, (value) => {
+      expect(orderedValueCodec.encode(orderedValueCodec.decode(encode(value)))).toEqual(encode(value));
+    });
+    await fc.assert(property, { numRuns: 500 });
+  });
+
+  it('leaves invalid bytes to their reader', () => {
+    expect(toHex(withSortedKeys(bytes('0d0201620001')))).toBe('0d0201620001');
   });
 });

@@ -1,7 +1,8 @@
 import { abortEvent, endWith, Notifier, waitForAny } from '@smalti/collections/internal/backend';
 import { compareBytes, onAbort, type SmaltiError, type StateMachine } from '@smalti/core';
 import { ClosableIterator, type QueryHooks, ServiceReason, serviceOf } from '@smalti/core-internal';
-import { type MachineCommand, type MachineQuery, valueCodec } from '@smalti/machine';
+import type { MachineCommand, MachineQuery } from '@smalti/machine';
+import { orderedValueCodec } from '@smalti/machine/internal';
 import type { Member } from '@smalti/node/internal/types';
 
 type ServiceNode = Member<StateMachine<MachineCommand, MachineQuery, unknown>>;
@@ -56,7 +57,7 @@ async function* generateResults(
       await waitForAny(clock, RETRY_MS, abortEvent(closed));
       continue;
     }
-    const bytes = valueCodec.encode(answer.result);
+    const bytes = orderedValueCodec.encode(answer.result);
     if (lastBytes === null || compareBytes(bytes, lastBytes) !== 0) yield answer.result;
     lastBytes = bytes;
     lastIndex = answer.at.index;

@@ -10,7 +10,7 @@ import type { RejectCommand } from '@smalti/core';
 import { bytesCodec, type SmaltiError } from '@smalti/core';
 import { ANY_SERVICE } from '@smalti/core-internal';
 import { defineService, type InputSchema } from '@smalti/machine';
-import { CallFlag, encodeCall, Form, valueCodec } from '@smalti/machine/internal';
+import { CallFlag, encodeCall, Form, orderedValueCodec } from '@smalti/machine/internal';
 import type { IssuedGrants } from '@smalti/node';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import {
@@ -210,7 +210,7 @@ describe('the caller', () => {
       signature: shop.signature,
       commands: bytesCodec,
       queries: bytesCodec,
-      results: valueCodec,
+      results: orderedValueCodec,
     });
     const holder = await closedLater(connectSmalti(url, { machine, ticket: await ticketOf({ all: true }) }));
     const trusted = await closedLater(connectSmalti(url, { machine, password }));

@@ -1,3 +1,4 @@
+import { anyInput } from '@smalti/config/any-input';
 import { defineService, type InputSchema } from '@smalti/machine';
 import type { IssuedGrants } from '@smalti/node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -36,6 +37,7 @@ const shop = defineService({
     whoAmI: (_state, _input: undefined, { caller }) => caller,
     values: () => [new Date(0), 5n, Uint8Array.of(1)],
     nothing() {},
+    echo: { schema: anyInput<object>(), run: (_, input) => ({ z: Object.keys(input), input }) },
     typeOf: (_, input: unknown) => typeof input,
     crash,
   },
@@ -77,6 +79,11 @@ async function holder(subject: string, grants: IssuedGrants = { commands: true, 
 }
 
 describe('the calls of a service over HTTP', () => {
+  it('keeps the order of keys', async () => {
+    const response = await send('POST', '/queries/echo', {}, '{"b":1,"a":2}');
+    expect(await response.text()).toContain('{"z":["b","a"],"input":{"b":1,"a":2}}');
+  });
+
   it.each([
     ['/commands/gr%C3%BC%C3%9Fe', '\ufeff"Zoë"\r\n', { result: ['Zoë', null], index: expect.any(Number) }],
     ['/queries/values?consistency=weak', '', { result: ['1970-01-01T00:00:00.000Z', '5', 'AQ=='] }],

@@ -66,6 +66,7 @@ export class DumpReader {
   /** The number of the line that was read last. */
   #lineNumber = 0;
   #hasHeader = false;
+  #isActivated = false;
 
   constructor(file: BackupFile, progress: ProgressCallback) {
     this.#file = file;
@@ -82,7 +83,9 @@ export class DumpReader {
     if (line.smalti !== 'dump')
       throw this.#error('a dump must begin with its header, the line with "smalti":"dump"');
     this.#hasHeader = true;
-    return this.#check(() => checkHeader(line));
+    const header = this.#check(() => checkHeader(line));
+    this.#isActivated = header.activation !== undefined;
+    return header;
   }
 
   /**
@@ -148,7 +151,7 @@ export class DumpReader {
   /** Returns the row's map. */
   #addRow(line: Record<string, unknown>): string {
     const row = checkRow(line);
-    const [key, value] = toStoredRow(row);
+    const [key, value] = toStoredRow(row, this.#isActivated);
     if (isRebuiltKey(key)) return row.map;
     checkCatalogRow(key, value);
     checkSecretRow(key, value);

@@ -62,6 +62,12 @@ describe('the reader of dumps', () => {
   it('keeps the activation of format 2', async () =>
     expect(await rewrite(ACTIVATED_SAMPLE)).toBe(ACTIVATED_SAMPLE));
 
+  it('keeps the order of keys in format 2, and sorts them in format 1, whose state 0.8.0 may run', async () => {
+    const edit = (dump: string) => dump.replace('"title":', '"zone":1,"title":');
+    expect(await rewrite(edit(ACTIVATED_SAMPLE))).toBe(edit(ACTIVATED_SAMPLE));
+    expect(await rewrite(edit(SAMPLE))).toMatch(/"title":.*"zone":1/);
+  });
+
   it('derives the index of tasks from the tasks', async () => {
     expect(await rewrite(withLines(1, 2, 3, 5, 6, 7, 8).replace('"@tasks":1', '"@tasks":0'))).not.toContain(
       '@due',

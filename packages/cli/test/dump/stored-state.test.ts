@@ -13,7 +13,7 @@ import { type EntryDraft, Framer } from '@smalti/core/internal';
 import { encodeActivation, encodeMachineVersion, sessionKeyAt } from '@smalti/core-internal';
 import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { defineMachine, defineService, mapOf } from '@smalti/machine';
-import { Form, valueCodec } from '@smalti/machine/internal';
+import { Form, orderedValueCodec } from '@smalti/machine/internal';
 import { ENTRY_KEY_RANGE, STAMP_KEY, toJsonRow } from '@smalti/machine/internal/offline';
 import { nodeHasher } from '@smalti/platform-node';
 import {
@@ -56,7 +56,7 @@ const seal = (first: number, drafts: EntryDraft[]) =>
 function stateWith(entries: readonly Entry[], version = 1, hiddenKeys: string[] = []): StoredState {
   const items = [...hiddenKeys, 'a\0x', 'a\0y', 'b\0x', 'b\0y'].sort().map((key) => ({
     key: Buffer.from(key),
-    value: valueCodec.encode(0),
+    value: orderedValueCodec.encode(0),
   }));
   const cutter = new CheckpointCutter({
     header: {
@@ -105,12 +105,14 @@ function writes(values: Record<string, number | null>, cleared: string[] = []): 
     .u8(Form.writes)
     .text('set')
     .u8(0)
-    .bytes(valueCodec.encode(null));
+    .bytes(orderedValueCodec.encode(null));
   writer.varint(cleared.length);
   for (const map of cleared) writer.text(`${map}\0`).bytes(Buffer.from(`${map}\0\xff`, 'latin1'));
   writer.varint(Object.keys(values).length);
   for (const [key, value] of Object.entries(values))
-    writer.text(key.replace('.', '\0')).bytes(value === null ? new Uint8Array(0) : valueCodec.encode(value));
+    writer
+      .text(key.replace('.', '\0'))
+      .bytes(value === null ? new Uint8Array(0) : orderedValueCodec.encode(value));
   return writer.finish();
 }
 

@@ -1,8 +1,13 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** The version of the client protocol. */
+/** The oldest version of the client protocol. Release 0.8.0 has no other. */
 export const PROTOCOL_VERSION = 1;
+/**
+ * From this version on, objects in the inputs and results of a service may have unsorted keys. Only a client
+ * with the codecs of a service offers it.
+ */
+export const ORDERED_KEYS_VERSION = 2;
 /** The path of the WebSocket on the HTTP port. */
 export const CLIENT_PATH = '/client';
 

@@ -134,11 +134,13 @@ export function checkedInput(
 
 /**
  * Encodes the result of a handler.
+ * @param keepsOrder false to sort the keys of objects, which a logged result needs before the activation.
  * @param writer if given, the result is a view that the writer's next use overwrites.
  * @throws TypeError for a promise, and for any other value that cannot be encoded.
  */
-export function encodeResult(result: unknown, writer?: ByteWriter): Uint8Array {
-  if (!dismissPromise(result)) return writer === undefined ? encodeValid(result) : encodeInto(writer, result);
+export function encodeResult(result: unknown, keepsOrder = false, writer?: ByteWriter): Uint8Array {
+  if (!dismissPromise(result))
+    return writer === undefined ? encodeValid(result, keepsOrder) : encodeInto(writer, result, keepsOrder);
   throw new TypeError(
     'a handler must be synchronous, but this one returned a promise: do asynchronous work in an action',
   );

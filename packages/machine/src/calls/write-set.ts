@@ -6,6 +6,7 @@ import { ServiceReason } from '@smalti/core-internal';
 import { HandlerScope } from '../maps/machine-map.ts';
 import { ITEM_OVERHEAD_BYTES } from '../store/store.ts';
 import type { AnyStore, Writes } from '../store/writes.ts';
+import { encodeStored, inputCodec, orderedInputCodec } from '../values/value-codec.ts';
 import { OwnRejection } from './failures.ts';
 
 const MAX_SHOWN_KEY_LENGTH = 100;
@@ -19,6 +20,8 @@ export interface WriteSetDeps {
   readonly beforeRead: () => void;
   /** The size of the largest command. */
   readonly maxBytes: number;
+  /** False while the entry may reach a node of release 0.8.0, which reads only sorted keys. */
+  readonly isActivated: boolean;
 }
 
 /** Gives one run of a command access to the leader's fork, which is a temporary copy of the state. */
@@ -26,14 +29,16 @@ export class WriteSet extends HandlerScope {
   /** The first rejection decides the outcome, even if the handler catches it. */
   rejection: RejectCommand | null = null;
   readonly maxBytes: number;
+  readonly isActivated: boolean;
   readonly #ranges: [from: string, to: string][] = [];
   readonly #values = new Map<string, string | undefined>();
   #bytes = 0;
   #unfinishedWrites = 0;
 
-  constructor({ fork, warn, beforeRead, maxBytes }: WriteSetDeps) {
+  constructor({ fork, warn, beforeRead, maxBytes, isActivated }: WriteSetDeps) {
     super(fork, warn, beforeRead);
     this.maxBytes = maxBytes;
+    this.isActivated = isActivated;
     this.refuse = (mistake, reason) => {
       if (reason === undefined) throw new TypeError(mistake);
       this.rejectWith(new OwnRejection(reason, mistake));
@@ -59,9 +64,14 @@ export class WriteSet extends HandlerScope {
   readonly reject = (reason: string, message: string = reason): never =>
     this.rejectWith(new RejectCommand(String(reason), String(message)));
 
+  /** Encodes the input of a task, which its row holds as bytes. */
+  encodeInput(value: unknown): Uint8Array {
+    return (this.isActivated ? orderedInputCodec : inputCodec).encode(value);
+  }
+
   override encode(value: unknown, map: string, key: string): string {
     try {
-      return super.encode(value, map, key);
+      return encodeStored(value, this.isActivated);
     } catch (thrown) {
       // A getter in the value may throw anything.
       if (!(thrown instanceof TypeError && thrown.message.startsWith('cannot encode'))) throw thrown;

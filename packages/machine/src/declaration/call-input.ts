@@ -2,11 +2,11 @@
 // `defineMachine`, the schema runs in the caller, and in the node that receives a client's call. For a
 // service, it runs just before the handler. No schema runs on a logged command, so a stricter schema cannot
 // stop a replay.
-import { compareBytes, SmaltiError } from '@smalti/core';
+import { type Codec, compareBytes, SmaltiError } from '@smalti/core';
 import { isBytes } from '@smalti/core/internal';
 import { GIVEN_INPUT, type InputCheck } from '@smalti/core-internal';
 import { encodeText } from '../values/binary-string.ts';
-import { inputCodec } from '../values/value-codec.ts';
+import { inputCodec, orderedInputCodec } from '../values/value-codec.ts';
 import type { Operation } from './handler-table.ts';
 import type { InputSchema, SchemaIssue } from './types.ts';
 
@@ -19,7 +19,7 @@ interface CallTarget {
   readonly kind: CallKind;
   readonly name: string;
   readonly schema: InputSchema | undefined;
-  /** If true, a promise from the schema causes a {@link SchemaPromiseError}. */
+  /** If true, keys may have any order, and a promise from the schema causes a {@link SchemaPromiseError}. */
   readonly isService?: boolean;
 }
 
@@ -214,9 +214,14 @@ function pathKeys({ path }: SchemaIssue): PropertyKey[] {
   return Array.from(path ?? [], (part) => (typeof part === 'object' ? part.key : part));
 }
 
-export function tryEncode(target: CallTarget, value: unknown): SchemaOutput {
+/** By default, keys are sorted, so that a schema's output can be compared with its input. */
+export function tryEncode(
+  target: CallTarget,
+  value: unknown,
+  codec: Codec<unknown> = inputCodec,
+): SchemaOutput {
   try {
-    return inputCodec.encode(value);
+    return codec.encode(value);
   } catch (cause) {
     return inputError(target, 'ENCODING', (cause as Error).message, { cause });
   }
@@ -224,7 +229,7 @@ export function tryEncode(target: CallTarget, value: unknown): SchemaOutput {
 
 function decodeInput(target: CallTarget, bytes: Uint8Array): unknown {
   try {
-    return inputCodec.decode(bytes);
+    return (target.isService ? orderedInputCodec : inputCodec).decode(bytes);
   } catch (error) {
     throw inputError(target, 'ENCODING', (error as Error).message);
   }

@@ -3,15 +3,15 @@
 // it logs after a failure. Logs and archives store these encodings, so they must never change. The decoders
 // look up no name and decode no input, so a log can be replayed without its handlers.
 import { type ByteWriter, DecodeError, withoutCopies } from '@smalti/core';
-import { INPUT_CHECK, SERVICE } from '@smalti/core-internal';
+import { INPUT_CHECK, SERVICE, SORT_INPUT } from '@smalti/core-internal';
 import { type CallKind, createInputCheck } from '../declaration/call-input.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { MachineCommand, MachineDefinition, MachineQuery } from '../declaration/types.ts';
 import type { Writes } from '../store/writes.ts';
 import { borrowBytes, fromCharCodes } from '../values/binary-string.ts';
-import { valueCodec, writeBytes } from '../values/value-codec.ts';
+import { orderedValueCodec, writeBytes } from '../values/value-codec.ts';
 import { ValueReader } from '../values/value-reader.ts';
-import { CallFlag, encodeCall, Form } from './raw-call.ts';
+import { CallFlag, encodeCall, Form, withSortedInput } from './raw-call.ts';
 
 /**
  * A call travels to the node that runs it in this form, which is never logged. An empty `caller` means null.
@@ -55,9 +55,10 @@ export function createServiceCodecs(table: HandlerTable): MachineDefinition['cod
   const commands = withoutCopies<MachineCommand>({ encode: encodeCommand, decode: decodeCommand });
   const queries = withoutCopies<MachineQuery>({ encode: encodeQuery, decode: decodeQuery });
   Object.defineProperty(commands, SERVICE, { value: true });
+  Object.defineProperty(commands, SORT_INPUT, { value: withSortedInput });
   Object.defineProperty(commands, INPUT_CHECK, { value: createInputCheck('command', table.commands) });
   Object.defineProperty(queries, INPUT_CHECK, { value: createInputCheck('query', table.queries) });
-  return { commands, queries, results: valueCodec };
+  return { commands, queries, results: orderedValueCodec };
 }
 
 export function serviceCall(name: string, input: Uint8Array, flags: number, caller: string): ServiceCall {
@@ -123,7 +124,7 @@ export function encodeCommand(command: ServiceCommand): Uint8Array {
     case Form.call:
       return encodeCall(command, command.flags, command.caller, command.sentAtIndex);
     case Form.writes:
-      return encodeWrites(command.name, command.outcome, valueCodec.encode(command.result), command);
+      return encodeWrites(command.name, command.outcome, orderedValueCodec.encode(command.result), command);
     case Form.rejection:
       return encodeRejection(command.name, command.reason, command.message);
     default:
@@ -187,7 +188,7 @@ function readCallName(reader: ValueReader): string {
 
 function readWrites(reader: ValueReader, bytes: Uint8Array, name: string): LoggedWrites {
   const outcome = reader.u8();
-  const result = valueCodec.decode(reader.bytes());
+  const result = orderedValueCodec.decode(reader.bytes());
   const ranges: [string, string][] = [];
   for (let left = reader.varint(); left > 0; left--)
     ranges.push([readBinary(reader, bytes), readBinary(reader, bytes)]);

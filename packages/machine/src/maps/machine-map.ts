@@ -51,7 +51,8 @@ export interface ScanRange {
  *
  * Keys are sorted by their UTF-8 bytes. Values, inputs and results are *plain data*: plain objects, arrays,
  * strings, numbers, bigints, booleans, `null`, `undefined`, `Date` and `Uint8Array`. Values can be nested up
- * to 64 levels deep, and inputs up to 32.
+ * to 64 levels deep, and inputs up to 32. In a service, objects keep
+ * [the order of their keys](docs/reference/services.md#the-order-of-keys). `defineMachine` sorts them.
  */
 export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
   /** The number of keys in the map. */

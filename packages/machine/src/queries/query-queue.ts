@@ -19,7 +19,7 @@ import type { AnyStore } from '../store/writes.ts';
 import type { Flows, Waiter } from '../time-limits/flows.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { START_WINDOW } from '../time-limits/service-slice.ts';
-import { valueCodec } from '../values/value-codec.ts';
+import { orderedValueCodec } from '../values/value-codec.ts';
 import { type EqualGroup, EqualQueries } from './equal-queries.ts';
 import { KEEP_READS, MARK_STALE, type TrackedCall, WATCH_READS } from './live-reads.ts';
 import { ReadSet } from './read-set.ts';
@@ -93,7 +93,7 @@ class Answer implements QueryAnswer {
   }
 
   decode(): unknown {
-    return valueCodec.decode(this.bytes);
+    return orderedValueCodec.decode(this.bytes);
   }
 }
 

@@ -10,7 +10,7 @@ import type { CommandContext, MachineCommand } from '../declaration/types.ts';
 import { checkKnown } from '../formats/machine-codecs.ts';
 import { decodeCommand, encodeCommand, NO_INPUT, type ServiceCall } from '../formats/service-codecs.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
-import { inputCodec, validateInput } from '../values/value-codec.ts';
+import { inputCodec, validateInput, valueCodec } from '../values/value-codec.ts';
 
 /** No machine reaches this version, so all replicas reject this command alike, whatever their code. */
 const REFUSED_COMMAND: MachineCommand = { name: '@refused', since: 2 ** 31 - 1, input: NO_INPUT };
@@ -45,6 +45,18 @@ export function loggableCommand(table: HandlerTable, bytes: Uint8Array): Uint8Ar
     // This command would stop the replicas.
   }
   return encodeCommand(REFUSED_COMMAND);
+}
+
+/**
+ * Returns a result with sorted keys, so that its client session stores the same bytes as under
+ * `defineMachine`. A result that cannot be encoded stays as it is, and fails only its caller.
+ */
+export function toMachineResult(result: unknown): unknown {
+  try {
+    return valueCodec.decode(valueCodec.encode(result));
+  } catch {
+    return result;
+  }
 }
 
 /** Returns the context of a handler that runs on every replica. */

@@ -52,7 +52,7 @@ import { changeTasks } from '../tasks/task-selection.ts';
 import { Tasks } from '../tasks/tasks.ts';
 import type { Source } from '../time-limits/flows.ts';
 import type { Batch, LimitedRuns } from '../time-limits/limited-runs.ts';
-import { validateValue } from '../values/value-codec.ts';
+import { validateValue, withSortedKeys } from '../values/value-codec.ts';
 
 export const NOT_RUN: Failure = {
   reason: ServiceReason.notRun,
@@ -134,7 +134,7 @@ export class CommandRunner implements Batch<Uint8Array> {
   run(call: Call, index: number, beforeRead: () => void): Uint8Array {
     if (call === NO_CALL) return this.#failUnrun(index);
     const { context } = this.#calls[index] as RoundCall;
-    const scope = this.#openScope(context.at.term, beforeRead);
+    const scope = this.#openScope(context, beforeRead);
     this.#lastScope = scope;
     try {
       // An older state gets its secret from a step, because a command may have to pass on a full node.
@@ -168,9 +168,16 @@ export class CommandRunner implements Batch<Uint8Array> {
     return command;
   }
 
-  #openScope(term: number, beforeRead: () => void): WriteSet {
+  #openScope(context: ApplyContext, beforeRead: () => void): WriteSet {
     const { fork, runs, indexes } = this.#deps;
-    const deps = { fork, warn: runs.warn, beforeRead, maxBytes: this.#host.maxCommandBytes };
+    const deps = {
+      fork,
+      warn: runs.warn,
+      beforeRead,
+      maxBytes: this.#host.maxCommandBytes,
+      isActivated: isActivated(context),
+    };
+    const { term } = context.at;
     if (this.#stamp === undefined) this.#stamp = indexes.isInUse(fork) ? indexes.stampFor(term) : null;
     return this.#stamp === null ? new WriteSet(deps) : new IndexingWriteSet(deps, indexes, this.#stamp);
   }
@@ -234,19 +241,22 @@ export class CommandRunner implements Batch<Uint8Array> {
     const { table } = this.#deps;
     const operation = findOperation(table, 'command', call);
     const handler = findHandler(operation, context.version);
-    const input = checkedInput('command', call, pendingSchema(table, call, operation));
+    // A leader of release 0.8.0 could run the same call, and would show its handler sorted keys.
+    const received = scope.isActivated ? call : { ...call, input: withSortedKeys(call.input) };
+    const input = checkedInput('command', received, pendingSchema(table, call, operation));
     const state = createState(table.maps, MapWriter, scope);
     if (scope instanceof IndexingWriteSet)
       addIndexes(state, scope.replica.declared, scope, new CallCursors(scope, call));
     const ofCall = this.#createContext(call, scope, context);
     const given = scheduledAt === undefined ? ofCall : { ...ofCall, scheduledAt };
-    const result = encodeResult(handler(state, input, given), this.#resultWriter);
+    const keepsOrder = scope.isActivated;
+    const result = encodeResult(handler(state, input, given), keepsOrder, this.#resultWriter);
     if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;
     if (scope.isTorn) throw new RangeError('a write to a map failed, and the handler caught the exception');
     if (scope instanceof IndexingWriteSet) scope.checkUnique();
     // A getter or an iterator in the result can break its encoding, and such an entry would stop every
     // replica for good.
-    validateValue(result);
+    validateValue(result, keepsOrder);
     return result;
   }
 

@@ -7,6 +7,7 @@ import { requireOperation } from '../formats/machine-codecs.ts';
 import { createServiceCodecs, type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
 import { withRepetitions } from '../tasks/repetitions.ts';
 import { scheduledTasks } from '../tasks/task-calls.ts';
+import { orderedInputCodec } from '../values/value-codec.ts';
 import { ServiceMachine } from './service-machine.ts';
 
 /**
@@ -71,7 +72,7 @@ export function defineService<
         const text = `the caller of the ${kind} ${name} must be a string or null, but its type is ${typeof caller}`;
         throw new SmaltiError('BAD_OPTION', text, { outcome: outcomeOf(kind) });
       }
-      const input = tryEncode({ kind, name, schema }, value);
+      const input = tryEncode({ kind, name, schema }, value, orderedInputCodec);
       if (!ArrayBuffer.isView(input)) throw input;
       return serviceCall(name, input, 0, caller);
     };

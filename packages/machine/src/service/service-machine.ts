@@ -70,8 +70,14 @@ import { readPage, selectTasks } from '../tasks/task-selection.ts';
 import { changesTasks, type TaskRef, Tasks } from '../tasks/tasks.ts';
 import { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
-import { decodeStored, encodeStored, valueCodec } from '../values/value-codec.ts';
-import { loggableCommand, replicatedContext, toMachineCommand, withoutIndexes } from './before-switch.ts';
+import { decodeStored, encodeStored, orderedValueCodec } from '../values/value-codec.ts';
+import {
+  loggableCommand,
+  replicatedContext,
+  toMachineCommand,
+  toMachineResult,
+  withoutIndexes,
+} from './before-switch.ts';
 import { CommandRunner, createCommandTurns, NOT_RUN } from './command-runner.ts';
 
 /**
@@ -365,7 +371,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     const call = requireCall('query', query);
     const scope = new HandlerScope(this.store, this.diagnostics.warn);
     try {
-      return valueCodec.decode(this.#runQuery(call, scope));
+      return orderedValueCodec.decode(this.#runQuery(call, scope));
     } catch (thrown) {
       throw toError('query', toFailure(`the query ${call.name}`, thrown));
     } finally {
@@ -433,20 +439,22 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       this.#attachment?.runs.faults.report(command.name, { reason: 'version', message, frames: '' });
     }
     this.#beforeWrite(null, context.at.term);
-    return super.apply(command, context);
+    const result = super.apply(command, context);
+    return toMachineResult(result);
   }
 
-  /** Returns the encoded result. */
+  /** Returns the encoded result. It is never stored, so it keeps its order even before the activation. */
   #runQuery(call: ServiceCall, scope: HandlerScope, onCallerRead?: () => void): Uint8Array {
     const builtIn = decodeTaskCall(call);
     if (builtIn?.[0] === '@list')
       return encodeResult(
         new Repetitions(this.#table, scope, this.#attachment?.host).listWithTasks(builtIn[1]),
+        true,
       );
     if (builtIn?.[0] === '@page') {
       const [, ...input] = builtIn;
       const repetitions = new Repetitions(this.#table, scope, this.#attachment?.host);
-      return encodeResult(readPage(new Tasks(scope), repetitions, input));
+      return encodeResult(readPage(new Tasks(scope), repetitions, input), true);
     }
     const operation = findOperation(this.#table, 'query', call);
     const input = checkedInput('query', call, pendingSchema(this.#table, call, operation));
@@ -464,7 +472,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     };
     const given = onCallerRead === undefined ? context : watchCaller(context, onCallerRead);
     try {
-      const result = encodeResult(findHandler(operation, this.version)(state, input, given));
+      const result = encodeResult(findHandler(operation, this.version)(state, input, given), true);
       if (rejection !== undefined) throw rejection;
       return result;
     } catch (thrown) {

@@ -7,7 +7,7 @@ import type { Action } from '../declaration/action-options.ts';
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
-import { inputCodec } from '../values/value-codec.ts';
+import { inputCodec, orderedInputCodec } from '../values/value-codec.ts';
 import { ActionCalls } from './action-calls.ts';
 import { scheduledAtOf } from './repetitions.ts';
 import type { Task } from './tasks.ts';
@@ -74,7 +74,7 @@ export function runAttempt(
     });
     const start = async (): Promise<void> => {
       try {
-        await run(inputCodec.decode(input), {
+        await run(orderedInputCodec.decode(input), {
           id,
           attempt,
           scheduledAt: scheduledAtOf(task),

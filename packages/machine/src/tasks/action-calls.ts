@@ -8,6 +8,7 @@ import { type CallKind, outcomeOf, tryEncode } from '../declaration/call-input.t
 import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { ServiceActionContext } from '../declaration/service-types.ts';
 import { serviceCall } from '../formats/service-codecs.ts';
+import { orderedInputCodec } from '../values/value-codec.ts';
 
 /** Records whether the action has asked for the result. `await` calls the `then` of a subclass. */
 class CallPromise extends Promise<unknown> {
@@ -81,7 +82,8 @@ export class ActionCalls {
   }
 
   async #send(kind: CallKind, name: string, value: unknown): Promise<unknown> {
-    const [isLate, input] = [this.#hasEnded, tryEncode({ kind, name, schema: undefined }, value)];
+    const isLate = this.#hasEnded;
+    const input = tryEncode({ kind, name, schema: undefined }, value, orderedInputCodec);
     if (!ArrayBuffer.isView(input)) throw input;
     // An action starts inside the watchdog, which must not terminate the code of the group.
     await null;

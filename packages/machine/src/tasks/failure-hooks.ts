@@ -3,7 +3,7 @@
 import type { ApplyContext } from '@smalti/core';
 import type { WriteSet } from '../calls/write-set.ts';
 import type { TaskFailure } from '../declaration/service-types.ts';
-import { inputCodec } from '../values/value-codec.ts';
+import { orderedInputCodec } from '../values/value-codec.ts';
 import { MAX_ERROR_LENGTH, maxInsertBytes, maxUpdateBytes, newTask, type Task, Tasks } from './tasks.ts';
 
 /** The UTF-8 of this character is as long as that of any other. */
@@ -14,14 +14,16 @@ const LONGEST_ERROR = '\uffff'.repeat(MAX_ERROR_LENGTH);
  * @throws TypeError if the input is nested too deeply to be a part of the hook's input.
  */
 export function reserveHook(scope: WriteSet, task: Task, command: string, context: ApplyContext): void {
-  scope.checkSize(maxFailureBytes(task, hookTaskOf({ ...task, error: LONGEST_ERROR }, command, context)));
+  scope.checkSize(
+    maxFailureBytes(task, hookTaskOf(scope, { ...task, error: LONGEST_ERROR }, command, context)),
+  );
 }
 
 /** Schedules the hook of a task that has just failed for good. It only warns if the hook does not fit. */
 export function scheduleHook(scope: WriteSet, failed: Task, command: string, context: ApplyContext): void {
   let hook: Task | null = null;
   try {
-    hook = hookTaskOf(failed, command, context);
+    hook = hookTaskOf(scope, failed, command, context);
   } catch {
     // The task is an occurrence, or was scheduled before its action had a hook.
   }
@@ -33,11 +35,16 @@ export function scheduleHook(scope: WriteSet, failed: Task, command: string, con
 }
 
 /** The key has the entry's index and time, so it is unique to this failure. */
-function hookTaskOf({ key, id, input, error }: Task, name: string, context: ApplyContext): Task {
-  const failure: TaskFailure = { key, id, input: inputCodec.decode(input), error: error ?? '' };
+function hookTaskOf(
+  scope: WriteSet,
+  { key, id, input, error }: Task,
+  name: string,
+  context: ApplyContext,
+): Task {
+  const failure: TaskFailure = { key, id, input: orderedInputCodec.decode(input), error: error ?? '' };
   const dueAt = Math.floor(context.time);
   const hookKey = `@failure/${/* mark: hook-key */ context.at.index}.${dueAt}`;
-  return newTask({ key: hookKey, name, input: inputCodec.encode(failure), dueAt }, context, 0);
+  return newTask({ key: hookKey, name, input: scope.encodeInput(failure), dueAt }, context, 0);
 }
 
 function maxFailureBytes(failed: Task, hook: Task): number {

@@ -11,7 +11,7 @@ import {
   type Timing,
 } from '@smalti/collections/internal/cron';
 import { type ApplyContext, compareBytes, SmaltiError } from '@smalti/core';
-import { checkOptions, isOptionsObject, type ServiceHost } from '@smalti/core-internal';
+import { checkOptions, isActivated, isOptionsObject, type ServiceHost } from '@smalti/core-internal';
 import {
   corrected,
   judgeOccurrence,
@@ -23,7 +23,7 @@ import type { HandlerTable } from '../declaration/handler-table.ts';
 import type { Repetition, ScheduledTask, TaskListOptions } from '../declaration/service-types.ts';
 import { type HandlerScope, MapWriter } from '../maps/machine-map.ts';
 import { encodeText } from '../values/binary-string.ts';
-import { inputCodec } from '../values/value-codec.ts';
+import { orderedInputCodec, withSortedKeys } from '../values/value-codec.ts';
 import { DEFAULT_LISTED_TASKS, newTask, REPEAT_MAP, type Task, Tasks } from './tasks.ts';
 
 const MAX_PENDING_OCCURRENCES = 10;
@@ -84,7 +84,7 @@ function parseRepetition(
     );
   checkOptions(where, options, { schedule: true, input: true, timeZone: true, missed: true, graceMs: true });
   const target = { kind: 'command', name, schema: commands.get(name)?.schema } as const;
-  const input = tryEncode(target, options.input);
+  const input = tryEncode(target, options.input, orderedInputCodec);
   if (!ArrayBuffer.isView(input)) throw invalid(`invalid input: ${(input.cause as Error).message}`);
   const parsed = parseInput(target, input, false);
   if (parsed instanceof SmaltiError) throw invalid(parsed.message);
@@ -120,8 +120,10 @@ export class Repetitions {
   readonly #rows: MapWriter;
   readonly #tasks: Tasks;
   readonly #leadMs: number;
+  readonly #isActivated: boolean;
 
   constructor(table: ServiceTable, scope: HandlerScope, host: ServiceHost | undefined) {
+    this.#isActivated = isActivated({ activation: host?.activation() });
     this.#declared = table.repetitions;
     this.#rows = new MapWriter(scope, REPEAT_MAP);
     this.#tasks = new Tasks(scope);
@@ -129,8 +131,8 @@ export class Repetitions {
   }
 
   /** Returns the group time from which {@link plan} has work to do. */
-  planAt(name: string, { timing, input }: DeclaredRepetition): number {
-    const row = this.#get(name);
+  planAt(name: string, declared: DeclaredRepetition): number {
+    const [row, { timing, input }] = [this.#get(name), this.#toStored(declared)];
     if (row?.spec !== timing.text || row.leadMs !== this.#leadMs || compareBytes(row.input, input) !== 0)
       return 0;
     return (row.next?.[0] ?? Number.POSITIVE_INFINITY) + this.#leadMs;
@@ -145,7 +147,7 @@ export class Repetitions {
     const [time, leadMs] = [Math.floor(context.time), this.#leadMs];
     if (declared === undefined || this.#tasks.heldSince !== null || time < this.planAt(name, declared))
       return false;
-    const { timing, input } = declared;
+    const { timing, input } = this.#toStored(declared);
     const [stored, now] = [this.#get(name), time - leadMs];
     const blank = { next: null, last: null, leadMs, createdAt: time, skipped: [] };
     const row: RepetitionRow = { ...blank, ...stored, spec: timing.text, input };
@@ -232,7 +234,7 @@ export class Repetitions {
         hasOpenAttempt: false,
         attempts: 0,
         error: null,
-        input: inputCodec.decode(input),
+        input: orderedInputCodec.decode(input),
         state: 'pending',
       });
     }
@@ -243,6 +245,11 @@ export class Repetitions {
    * Creates the task of the row's next occurrence, and drops the oldest failed ones. Returns false if pending
    * tasks leave no room.
    */
+  /** Release 0.8.0 reads only sorted keys, so an input gets its declared order after the activation. */
+  #toStored(declared: DeclaredRepetition): DeclaredRepetition {
+    return this.#isActivated ? declared : { ...declared, input: withSortedKeys(declared.input) };
+  }
+
   #addTask(name: string, { next, input }: RepetitionRow, dueAt: number, context: ApplyContext): boolean {
     const key = occurrenceKey(name, next as Occurrence);
     const earlier = this.#tasks.withPrefix(`${REPEAT_MAP}/${name}/`);

@@ -7,7 +7,7 @@ import { isBytes } from '@smalti/core/internal';
 import { isOptionsObject } from '@smalti/core-internal';
 import { encodeWrites } from '../formats/service-codecs.ts';
 import { decodeText, encodeText } from '../values/binary-string.ts';
-import { decodeStored, encodeStored, inputCodec, valueCodec } from '../values/value-codec.ts';
+import { decodeStored, encodeStored, orderedInputCodec, valueCodec } from '../values/value-codec.ts';
 import { SLOT_KEY_PATTERN, STARTS_MAP } from './rate-limits.ts';
 import { occurrenceKey, type RepetitionRow } from './repetitions.ts';
 import { DUE_MAP, HOLD_MAP, indexRows, REPEAT_MAP, TASKS_MAP, toTask } from './tasks.ts';
@@ -132,7 +132,7 @@ function splitKey(storeKey: string): [map: string, key: string] {
 
 function isInput(bytes: Uint8Array): boolean {
   try {
-    inputCodec.decode(bytes);
+    orderedInputCodec.decode(bytes);
     return true;
   } catch {
     return false;

@@ -230,7 +230,7 @@ export function taskFunctions(
         throw new RangeError(
           `cannot schedule ${name} with the delay ${delayMs} ms, which is the timestamp of ${new Date(delayMs).toISOString()}: subtract the context's time`,
         );
-      const input = inputCodec.encode(value);
+      const input = scope.encodeInput(value);
       const schema = commands.get(name)?.schema;
       const parsed = schema && parseInput({ kind: 'command', name, schema }, input, false);
       if (parsed instanceof SmaltiError) throw new TypeError(`cannot schedule ${name}: ${parsed.message}`);

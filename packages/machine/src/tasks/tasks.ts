@@ -9,7 +9,7 @@ import type { ScheduledTask, TaskListOptions } from '../declaration/service-type
 import { type HandlerScope, MapWriter, PREFIX_END } from '../maps/machine-map.ts';
 import type { Writes } from '../store/writes.ts';
 import { encodeText } from '../values/binary-string.ts';
-import { inputCodec } from '../values/value-codec.ts';
+import { orderedInputCodec } from '../values/value-codec.ts';
 
 /** Holds a {@link Row} under the key of each task. */
 export const TASKS_MAP = '@tasks';
@@ -186,7 +186,7 @@ export class Tasks {
     const isPending = task.nextAt !== null;
     return {
       ...task,
-      input: inputCodec.decode(task.input),
+      input: orderedInputCodec.decode(task.input),
       state: isPending ? 'pending' : 'failed',
       hasOpenAttempt: isPending && this.openClaims(task) > 0,
     };

@@ -1,5 +1,5 @@
-// This file reads the encoding of `value-format.ts`. It accepts only the bytes that the writer produces, so
-// equal values always have equal bytes.
+// This file reads the encoding of `value-format.ts`. If it demands sorted keys, it accepts only the bytes
+// that the writer produces, so equal values have equal bytes.
 import { ByteReader, DecodeError } from '@smalti/core';
 import { decodeText, fromCharCodes } from './binary-string.ts';
 import { floatBytes, floatView, isInteger, Tag } from './value-format.ts';
@@ -83,6 +83,7 @@ export class ValueReader extends ByteReader {
   /** The bytes from the offset `#windowAt` on, as a binary string. */
   #window: string;
   #windowAt = 0;
+  #needsSortedKeys = true;
 
   /**
    * @param buildsValues false if the caller only validates the bytes. The same checks run, but the returned
@@ -96,8 +97,12 @@ export class ValueReader extends ByteReader {
     this.#window = binary.length <= WINDOW_BYTES ? binary : '';
   }
 
-  /** Reads one value, which must take all remaining bytes. */
-  wholeValue(maxDepth: number): unknown {
+  /**
+   * Reads one value, which must take all remaining bytes.
+   * @param keepsOrder true to accept keys in any order. A repeated key then has its last value, as in JSON.
+   */
+  wholeValue(maxDepth: number, keepsOrder: boolean): unknown {
+    this.#needsSortedKeys = !keepsOrder;
     const value = this.#value(maxDepth);
     this.end();
     return value;
@@ -152,7 +157,7 @@ export class ValueReader extends ByteReader {
       const key = name === null ? this.#wtf8(true) : name.text;
       // A key inside the value may take over the slot.
       const isAssignable = this.#buildsValues && name !== null && !name.isInherited;
-      if (previous !== null && !precedes(previous, key))
+      if (this.#needsSortedKeys && previous !== null && !precedes(previous, key))
         throw new DecodeError('the keys of an object are not sorted', this.offset);
       const value = this.#value(depth);
       previous = key;

@@ -16,6 +16,11 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 /** Up to this number of keys, an insertion sort is faster than `sort`. */
 const MAX_INSERTION_SORT_KEYS = 16;
 
+/** JavaScript lists these keys first, in numeric order, if they are at most {@link MAX_ARRAY_INDEX}. */
+const DECIMAL_INTEGER = /^(?:0|[1-9]\d*)$/;
+const MAX_ARRAY_INDEX = 2 ** 32 - 2;
+const LAST_DIGIT = '9'.charCodeAt(0);
+
 const utf8Encoder = new TextEncoder();
 
 /**
@@ -27,6 +32,7 @@ export class ValueWriter {
   mayBeInvalid = false;
   #bytes = new Uint8Array(INITIAL_BYTES);
   #at = 0;
+  #keepsOrder = false;
 
   /** The buffer, which holds the last encoding from its start. A view would cost more than a small value. */
   get bytes(): Uint8Array {
@@ -38,8 +44,10 @@ export class ValueWriter {
     return this.#at;
   }
 
-  encode(value: unknown, maxDepth: number): void {
+  /** @param keepsOrder false to sort the keys of objects. */
+  encode(value: unknown, maxDepth: number, keepsOrder: boolean): void {
     this.#at = 0;
+    this.#keepsOrder = keepsOrder;
     this.mayBeInvalid = false;
     this.#write(value, maxDepth);
   }
@@ -74,7 +82,8 @@ export class ValueWriter {
       const prototype: object | null = Object.getPrototypeOf(value);
       if (prototype !== Object.prototype && prototype !== null && Object.getPrototypeOf(prototype) !== null)
         throw unsupportedTypeError(prototype.constructor.name || type.slice('[object '.length, -1));
-      const keys = sortKeys(Object.keys(value));
+      const keys = Object.keys(value);
+      if (!this.#keepsOrder || isListingOfSortedKeys(keys)) sortKeys(keys);
       this.#tag(Tag.object).#varint(keys.length);
       for (const key of keys) {
         this.#text(key);
@@ -173,6 +182,22 @@ export class ValueWriter {
     grown.set(this.#bytes.subarray(0, this.#at));
     this.#bytes = grown;
   }
+}
+
+/**
+ * Returns true if JavaScript would list the sorted keys like these, and may have moved array indexes to do
+ * so. Such keys are written sorted, so that decoding and encoding never changes sorted bytes. Replicas of two
+ * releases rely on that, because each encodes the results in its client sessions again.
+ */
+function isListingOfSortedKeys(keys: readonly string[]): boolean {
+  if (keys.length < 2 || !isArrayIndex(keys[0] as string)) return false;
+  for (let at = keys.length - 1; !isArrayIndex(keys[at - 1] as string); at--)
+    if ((keys[at - 1] as string) > (keys[at] as string)) return false;
+  return true;
+}
+
+function isArrayIndex(key: string): boolean {
+  return key.charCodeAt(0) <= LAST_DIGIT && DECIMAL_INTEGER.test(key) && Number(key) <= MAX_ARRAY_INDEX;
 }
 
 function sortKeys(keys: string[]): string[] {

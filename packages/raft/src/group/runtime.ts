@@ -14,7 +14,13 @@ import {
 } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
 import { storageErrorOf } from '@smalti/core/storage';
-import { baseVersionOf, checkOptionsObject, type ServiceHooks, serviceOf } from '@smalti/core-internal';
+import {
+  baseVersionOf,
+  checkOptionsObject,
+  inputSorterOf,
+  type ServiceHooks,
+  serviceOf,
+} from '@smalti/core-internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import {
@@ -36,6 +42,7 @@ import { rejectUndecodable } from '../calls/before-append.ts';
 import { CallMetrics } from '../calls/call-metrics.ts';
 import { Commands } from '../calls/commands.ts';
 import { Forwarding } from '../calls/forwarding.ts';
+import { adaptForOlderLeaders } from '../calls/older-leaders.ts';
 import { Proposals } from '../calls/proposals.ts';
 import { Reads } from '../calls/reads.ts';
 import { PLAIN_ROUNDS, type Rounds } from '../calls/rounds/rounds.ts';
@@ -188,7 +195,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
           };
     this.commands = new Commands(options.boot, this, this.admission, preparation);
     this.reads = new Reads(this, this.admission, (id) => this.replica?.read(id));
-    this.forwarding = new Forwarding(this, this.commands, this.backlog, this.retry);
+    const adaptFor = adaptForOlderLeaders(this.bonds, inputSorterOf(machine.inner.commands));
+    this.forwarding = new Forwarding(this, this.commands, this.backlog, this.retry, adaptFor);
     this.rounds = this.#chooseRounds();
     this.proposals = new Proposals(
       this,

@@ -527,7 +527,7 @@ export class ClientCalls {
     this.#tenant.charge(-reservedMs);
     if (this.#isStopped) return;
     if ('error' in outcome) this.#fail(id, outcome.error);
-    else this.#outbox.send({ id, answer: { results: [outcome.bytes], ...outcome.at } }, outcome.bytes.length);
+    else this.#outbox.sendResult(id, outcome.bytes, outcome.at);
   }
 
   /** The result of a custom machine is a copy, so postponing its encoding would save no memory. */
@@ -542,7 +542,7 @@ export class ClientCalls {
     else postponed.add({ result: result as KvResult, send: () => this.#sendAnswer(id, result, at, outcome) });
   }
 
-  #sendAnswer(id: number, result: unknown, { index, term }: Cursor, outcome: 'unknown' | 'none'): void {
+  #sendAnswer(id: number, result: unknown, at: Cursor, outcome: 'unknown' | 'none'): void {
     let bytes: Uint8Array;
     try {
       const { service } = this.#context;
@@ -554,7 +554,7 @@ export class ClientCalls {
       this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome }));
       return;
     }
-    this.#outbox.send({ id, answer: { results: [bytes], index, term } }, bytes.length);
+    this.#outbox.sendResult(id, bytes, at);
   }
 
   #fail(id: number, thrown: unknown): void {

@@ -5,6 +5,7 @@ import {
   FRAME_BYTES,
   type Hello,
   MAX_LANE_BYTES,
+  ORDERED_KEYS_VERSION,
   type OutgoingFrame,
   type OutgoingReply,
   PROTOCOL_VERSION,
@@ -12,9 +13,10 @@ import {
   type Request,
   toWireFailure,
 } from '@smalti/client/internal';
-import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
+import { type Cursor, DecodeError, SmaltiError, type Timer } from '@smalti/core';
 import { ANY_SERVICE } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace/internal';
+import { withSortedKeys } from '@smalti/machine/internal';
 import { catchUpHint, usesKeyspace } from '@smalti/node/internal';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';
@@ -46,6 +48,9 @@ const KEEP_ALIVE_MS = 800;
 /** The memory of a request that waits, besides its payload. */
 const REQUEST_OVERHEAD_BYTES = 256;
 const MAX_DEFERRED = 16_384;
+
+/** Equal live queries share their result, which is sorted once for all clients that need it. */
+const sortedResults = new WeakMap<Uint8Array, Uint8Array>();
 
 /** The socket of a client. */
 export interface ClientPort {
@@ -101,6 +106,7 @@ export class ClientConnection implements Outbox, ReplyHolder {
   #owesPong = false;
   /** The node's log position is not revealed before the client has been authenticated. */
   #isAuthenticated = false;
+  #protocolVersion = PROTOCOL_VERSION;
 
   constructor(context: ClientContext, port: ClientPort) {
     this.#context = context;
@@ -236,6 +242,12 @@ export class ClientConnection implements Outbox, ReplyHolder {
     this.#replies.push(reply);
     this.#replyBytes += bytes + REPLY_OVERHEAD_BYTES;
     this.wake();
+  }
+
+  sendResult(id: number, bytes: Uint8Array, { index, term }: Cursor): void {
+    const needsSorting = this.#context.serviceHooks !== null && this.#protocolVersion < ORDERED_KEYS_VERSION;
+    const result = needsSorting ? sortedResults.getOrInsertComputed(bytes, withSortedKeys) : bytes;
+    this.send({ id, answer: { results: [result], index, term } }, result.length);
   }
 
   fail(id: number, error: SmaltiError, isOpen?: true): void {
@@ -388,12 +400,13 @@ export class ClientConnection implements Outbox, ReplyHolder {
   }
 
   #handleHello(hello: Hello): void {
-    if (hello.minVersion > PROTOCOL_VERSION || hello.maxVersion < PROTOCOL_VERSION) {
-      const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, but this node supports version ${PROTOCOL_VERSION}: upgrade the older one`;
+    if (hello.minVersion > ORDERED_KEYS_VERSION || hello.maxVersion < PROTOCOL_VERSION) {
+      const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, but this node supports versions ${PROTOCOL_VERSION} to ${ORDERED_KEYS_VERSION}: upgrade the older one`;
       throw new SmaltiError('VERSION_MISMATCH', text);
     }
     // The group may have ended since the socket was accepted.
     if (this.#context.renewals.ended.aborted) throw dismissalError(this.#context);
+    this.#protocolVersion = Math.min(hello.maxVersion, ORDERED_KEYS_VERSION);
     this.#state = 'greeting';
     this.#admit(hello).catch((error: unknown) => this.end(toCallError(error)));
   }
@@ -436,7 +449,8 @@ export class ClientConnection implements Outbox, ReplyHolder {
     const { group, maxCommandBytes } = this.#context;
     const { cluster } = group.status();
     const { expiresInMs, principal } = this.#rights;
-    this.send({ welcome: { version: PROTOCOL_VERSION, cluster, maxCommandBytes, expiresInMs, principal } });
+    const version = this.#protocolVersion;
+    this.send({ welcome: { version, cluster, maxCommandBytes, expiresInMs, principal } });
   }
 
   /** A failed renewal leaves the old ticket in effect. */

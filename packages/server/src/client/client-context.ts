@@ -1,6 +1,6 @@
 import type { OutgoingReply } from '@smalti/client/internal';
 import { Observers } from '@smalti/collections/internal/backend';
-import { type Clock, type Random, SmaltiError } from '@smalti/core';
+import { type Clock, type Cursor, type Random, SmaltiError } from '@smalti/core';
 import { GuardedQuery, type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import { type Access, type NodeService, TypedCalls, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
@@ -127,6 +127,8 @@ export interface Outbox {
    * @param bytes the size of its payload.
    */
   send(reply: OutgoingReply, bytes?: number): void;
+  /** Sends an encoded result of a call, in a form that this client reads. The bytes may be shared. */
+  sendResult(id: number, bytes: Uint8Array, at: Cursor): void;
   /** @param isOpen true if the subscription continues after this error. */
   fail(id: number, error: SmaltiError, isOpen?: true): void;
   /** Schedules a frame, even without replies. */

@@ -125,8 +125,7 @@ export class LiveQueries {
     if ('bytes' in outcome) {
       if (!this.#admitRun(live, outcome.at.index)) return;
       const { bytes } = outcome;
-      if (this.#recordChange(live, hashResult(bytes)))
-        outbox.send({ id, answer: { results: [bytes], ...outcome.at } }, bytes.length);
+      if (this.#recordChange(live, hashResult(bytes))) outbox.sendResult(id, bytes, outcome.at);
       return;
     }
     const error = toCallError(outcome.error);

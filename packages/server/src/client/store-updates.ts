@@ -343,7 +343,7 @@ export class StoreUpdates {
     for (const [store, change] of changes) {
       const { id } = store;
       this.#addOwedCredits(store, 1);
-      if (isBytes(change)) outbox.send({ id, answer: { results: [change], ...state.at } }, change.length);
+      if (isBytes(change)) outbox.sendResult(id, change, state.at);
       else outbox.fail(id, change, true);
     }
     for (const [id, error] of endings) outbox.fail(id, error);

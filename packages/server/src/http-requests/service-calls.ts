@@ -4,7 +4,7 @@
  */
 import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
 import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core-internal';
-import { findLeaf, inputCodec, parseExactJson } from '@smalti/machine/internal';
+import { findLeaf, orderedInputCodec, parseExactJson } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
@@ -123,7 +123,7 @@ export function parseInput(body: Uint8Array, revive = checkFinite): Uint8Array {
   let text: string | undefined;
   try {
     text = UTF8.decode(body);
-    return inputCodec.encode(text.trim() === '' ? undefined : revive(parseExactJson(text)));
+    return orderedInputCodec.encode(text.trim() === '' ? undefined : revive(parseExactJson(text)));
   } catch (error) {
     const { message } = error as Error;
     if (text !== undefined && !(error instanceof SyntaxError)) throw badRequest(`invalid body: ${message}`);

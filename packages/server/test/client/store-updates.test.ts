@@ -3,7 +3,7 @@ import { anyInput } from '@smalti/config/any-input';
 import { cursor, SmaltiError, silentLogger } from '@smalti/core';
 import { ANY_SERVICE, type ServiceHooks, ServiceReason } from '@smalti/core-internal';
 import { defineService, mapOf } from '@smalti/machine';
-import { encodeCall, valueCodec } from '@smalti/machine/internal';
+import { encodeCall, orderedValueCodec } from '@smalti/machine/internal';
 import { openMember } from '@smalti/node/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createClientContext } from '../../src/client/client-context.ts';
@@ -79,7 +79,7 @@ async function connect(credential: { ticket: string } | { password: string } = {
       return `closing ${closing.code}`;
     }
     if (failure != null) return `${names.get(id)} ${failure.isOpen ? 'shows' : 'fails with'} ${failure.code}`;
-    const value = valueCodec.decode(new Uint8Array(answer?.results[0] as Uint8Array));
+    const value = orderedValueCodec.decode(new Uint8Array(answer?.results[0] as Uint8Array));
     if (value instanceof Uint8Array) return `${names.get(id)} has ${value.length} bytes`;
     return value === undefined ? `${names.get(id)}` : `${names.get(id)}=${value}`;
   };
@@ -244,7 +244,11 @@ describe('an update', () => {
     page.pause();
     page.set({ a: 1, b: 1, c: 1 });
     await page.settle();
-    const answer = { bytes: valueCodec.encode(new Uint8Array(MIB)), at: cursor(1, 1), decode: () => null };
+    const answer = {
+      bytes: orderedValueCodec.encode(new Uint8Array(MIB)),
+      at: cursor(1, 1),
+      decode: () => null,
+    };
     const finishNext = () => page.runs.shift()?.[1](answer, 0);
     finishNext();
     finishNext();

@@ -8,7 +8,7 @@ export const BUGS: readonly Bug[] = [
     'cached-values': {
       what: 'Reads share one decoded object, so a handler that changes it changes later reads',
       file: 'packages/machine/src/values/value-codec.ts',
-      find: '  return new ValueReader(borrowBytes(stored), true, stored).wholeValue(MAX_VALUE_DEPTH);\n}',
+      find: '  return new ValueReader(borrowBytes(stored), true, stored).wholeValue(MAX_VALUE_DEPTH, true);\n}',
       replace: `  if (!cache.has(stored)) cache.set(stored, valueCodec.decode(borrowBytes(stored)));
   return cache.get(stored);
 }

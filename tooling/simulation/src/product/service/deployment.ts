@@ -1,7 +1,7 @@
 import { type ApplyContext, type ChunkName, RejectCommand } from '@smalti/core';
 import { type RoundCall, type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import type { MachineCommand } from '@smalti/machine';
-import { inputCodec } from '@smalti/machine/internal';
+import { orderedInputCodec } from '@smalti/machine/internal';
 import type { TestNode, TestNodeConfig } from 'smalti/internal';
 import { type App, isNotApplied } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
@@ -236,7 +236,7 @@ export class Deployment {
   ): void {
     const { name, input, caller }: MachineCommand & { caller?: string } =
       this.unobserved.codecs.commands.decode(command);
-    const id = name === 'change' || name === 'sweep' ? inputCodec.decode(input) : undefined;
+    const id = name === 'change' || name === 'sweep' ? orderedInputCodec.decode(input) : undefined;
     const isTask = name === '@fire';
     let refusal: string | null = null;
     if (name === 'sweep' && edition === 1) refusal = 'unknown-command';
@@ -244,7 +244,7 @@ export class Deployment {
       refusal = isTask ? 'not-run' : 'time-limit';
     this.ledger.recordOffer(context.at, { id, refusal });
     if (name !== '@claim') return;
-    const [task] = inputCodec.decode(input) as [{ name: string; attempts: number }];
+    const [task] = orderedInputCodec.decode(input) as [{ name: string; attempts: number }];
     if (task.name === 'mail') this.mails?.onClaim?.(node, task.attempts + 1);
   }
 

@@ -1,5 +1,5 @@
 import type { ApplyContext } from '@smalti/core';
-import { valueCodec } from '@smalti/machine/internal';
+import { orderedValueCodec } from '@smalti/machine/internal';
 import { MAX_RECOVERY_MS, type World } from '../world.ts';
 import type { ServiceApi } from './api.ts';
 
@@ -50,7 +50,7 @@ export class Occurrences {
       { name, keys },
       { time, at: { ...context.at } },
     ]);
-    const { spec, leadMs } = valueCodec.decode(Buffer.from(row, 'latin1')) as {
+    const { spec, leadMs } = orderedValueCodec.decode(Buffer.from(row, 'latin1')) as {
       spec: string;
       leadMs: number;
     };

@@ -1,7 +1,7 @@
 import type { ApplyContext } from '@smalti/core';
 import type { ServiceHooks } from '@smalti/core-internal';
 import type { MachineCommand } from '@smalti/machine';
-import { inputCodec } from '@smalti/machine/internal';
+import { orderedInputCodec } from '@smalti/machine/internal';
 import { CATALOG_KEY } from '@smalti/machine/internal/offline';
 import type { SimRandom } from '@smalti/simulator';
 import type { TestNode } from 'smalti/internal';
@@ -206,7 +206,7 @@ function observeLiveResults(replica: Replica): ReadonlyMap<unknown, LiveResult> 
   replica.track = (call, onStale, share) => {
     if (call.name !== 'followCards') return track(call, onStale, share);
     const result: LiveResult = {
-      read: inputCodec.decode((call as MachineCommand).input) as Read,
+      read: orderedInputCodec.decode((call as MachineCommand).input) as Read,
       last: null,
     };
     const mark = (): void => {

@@ -2,7 +2,7 @@
  * Computes the answers of an index from the rows of its map. It compares decoded values, as the manual
  * describes it, and shares no code with the product's indexes.
  */
-import { valueCodec } from '@smalti/machine/internal';
+import { orderedValueCodec } from '@smalti/machine/internal';
 
 export const CARDS_PREFIX = 'cards\0';
 /** A page with a fixed end has at most this many times its limit. */
@@ -46,7 +46,7 @@ export const Answer = {
 };
 
 export function decode<T>(stored: string): T {
-  return valueCodec.decode(Buffer.from(stored, 'latin1')) as T;
+  return orderedValueCodec.decode(Buffer.from(stored, 'latin1')) as T;
 }
 
 export function answerByScan(rows: readonly Row[], read: Read): string {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ApplyContext } from '@smalti/core';
 import type { TaskFailure } from '@smalti/machine';
-import { inputCodec, valueCodec } from '@smalti/machine/internal';
+import { orderedInputCodec, orderedValueCodec } from '@smalti/machine/internal';
 import type { World } from '../../world.ts';
 import type { LoggedKeys } from '../occurrences.ts';
 import { HOOK_KEY, MAIL_OPTIONS } from './declaration.ts';
@@ -54,7 +54,7 @@ export class Failures {
     ]);
     for (const [key, stored] of keys) {
       if (stored === undefined) continue;
-      const decode = () => valueCodec.decode(Buffer.from(stored, 'latin1'));
+      const decode = () => orderedValueCodec.decode(Buffer.from(stored, 'latin1'));
       if (key === `probes\0${HOOK_KEY}`) this.#commitHook(decode() as TaskFailure, at.term);
       else if (!key.startsWith(`${TASKS_PREFIX}mail `)) continue;
       else if (name === '@defer') this.#world.count('mail claim that is refunded');
@@ -75,7 +75,7 @@ export class Failures {
       world.count('mail failure that is not final');
       return;
     }
-    this.unreported.push({ key, id, input: inputCodec.decode(input), error, term });
+    this.unreported.push({ key, id, input: orderedInputCodec.decode(input), error, term });
     if (isUnrecoverable) world.count('mail that fails with an UnrecoverableError');
     else if (error.includes('recorded no result')) world.count('mail that fails with a lost last attempt');
     else world.count(`mail that fails with ${error.includes('timed out') ? 'a timeout' : 'an exception'}`);
