@@ -10,6 +10,8 @@ import { encodeParts } from './entry-keys.ts';
 const MAX_SORTED_ROWS = 2_000;
 /** Reading more from a disk could exceed the time limit. */
 const MAX_SORTED_PAGED_BYTES = 8 * 1024 * 1024;
+/** Reading the clock costs about as much as reading an entry. */
+const ENTRIES_PER_TIME_CHECK = 16;
 
 /** One run of a handler reads indexes through this interface. */
 export interface IndexAccess {
@@ -93,7 +95,7 @@ export function readEntries(
       break;
     }
     // This throws if the handler has run out of time.
-    void scope.store;
+    if (entries.length % ENTRIES_PER_TIME_CHECK === 0) void scope.store;
   }
   /* mark: records-entries */ scope.reads?.addRange(from, to);
   return entries;
@@ -122,7 +124,9 @@ export function readStoredRow({ scope }: IndexAccess, layout: Layout, { rowKey }
 
 /** @param value the stored value of the entry. */
 export function toEntry(position: string, value: string): Entry {
-  return { position, rowKey: position.slice(decodeStored(value) as number) };
+  // A length below 128 is stored as a tag and one byte, and needs no decoder.
+  const partsLength = value.length === 2 ? value.charCodeAt(1) : (decodeStored(value) as number);
+  return { position, rowKey: position.slice(partsLength) };
 }
 
 export function partsOf({ position, rowKey }: Entry): string {
