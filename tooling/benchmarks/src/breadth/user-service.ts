@@ -50,6 +50,8 @@ export function defineUsers({ defineService, mapOf }: typeof Library, onAction =
       countKeys: ({ plain }) => [...plain.keys()].length,
       rows: ({ plain }, limit: number) => [...plain.scan({ limit })],
       page: ({ indexed }, city: string) => indexed.by.byCity.where(city).page({ limit: 50 }),
+      pageAfter: ({ indexed }, [city, after]: [string, string | null]) =>
+        indexed.by.byCity.where(city).page({ after, limit: 50 }),
       population: ({ indexed }, city: string) => indexed.by.byCity.where(city).count(),
       owner: ({ indexed }, email: string) => indexed.by.byEmail.get(email),
     },

@@ -250,6 +250,22 @@ export const SERVICE_SECTION = defineSection<Context>({
       ]),
     },
     {
+      ...atOnce('index page of 50 after a cursor', 16),
+      called: 'often',
+      data: indexed,
+      start({ queries }) {
+        const cursors = new Map<string, string | null>();
+        return async (run) => {
+          const city = cityOf(run);
+          cursors.set(city, (await queries.pageAfter([city, cursors.get(city) ?? null])).next);
+        };
+      },
+      floor: sql(
+        'select key, value from users where city = ? and age > ? order by age, key limit 50',
+        (run) => [cityOf(run), 20 + (run % 50)],
+      ),
+    },
+    {
       ...atOnce('index count of 1,000', 64),
       called: 'often',
       data: indexed,
