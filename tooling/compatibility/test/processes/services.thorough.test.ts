@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { freePort, PROGRAM, until } from '@smalti/integration-tests/processes';
 import { describe, expect, it } from 'vitest';
+import type { PageInput } from '../../released/0.8.0/library/service.ts';
 import { LIBRARY_0_6, LIBRARY_0_7, LIBRARY_0_8, LibraryProcess } from '../../src/library-process.ts';
 import type { MemberFacts } from '../../src/record-members.ts';
 import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
@@ -98,26 +99,67 @@ it(`a node of ${LAST_RELEASE.version} and today's keep each other's holds and re
   }
 });
 
-it(`a node of ${LAST_RELEASE.version} and today's keep each other's indexes, cursors and rates`, async () => {
+it(`a node of ${LAST_RELEASE.version} and today's keep each other's indexes, cursors and rates, through a rollback and the activation`, async () => {
   using scratch = scratchFolder();
-  await using old = new LibraryProcess(LIBRARY_0_8.on(LAST_RELEASE, scratch.path));
-  await using today = new LibraryProcess(LIBRARY_0_8.today);
-  const sides = [
-    { name: 'old', node: old, other: today, listen: await freeAddress() },
-    { name: 'today', node: today, other: old, listen: await freeAddress() },
-  ];
-  const shared = { peers: sides.map(({ listen }) => listen), key: 'k'.repeat(32) };
-  await Promise.all(
-    sides.map(({ name, node, listen }) =>
-      node.call('open', { ...shared, listen, data: join(scratch.path, name) }),
-    ),
-  );
-  for (const { name, node, other } of sides) {
-    await until(`${name} leads`, () => node.call('lead'), WAIT_TIMEOUT_MS);
-    const board = await node.call('store', name);
-    await node.call('checkpoint');
-    await until(`${name} follows`, () => other.call('lead'), WAIT_TIMEOUT_MS);
-    await other.call('check', board);
+  await using processes = new AsyncDisposableStack();
+  const programs = { old: LIBRARY_0_8.on(LAST_RELEASE, scratch.path), today: LIBRARY_0_8.today };
+  const start = (release: keyof typeof programs) => processes.use(new LibraryProcess(programs[release]));
+  const placeOf = async (name: keyof typeof programs) => ({
+    name,
+    node: start(name),
+    listen: await freeAddress(),
+    http: await freeAddress(),
+  });
+  const [first, second] = [await placeOf('old'), await placeOf('today')];
+  const client = start('old');
+  const shared = { peers: [first.listen, second.listen], key: 'k'.repeat(32) };
+  const open = ({ name, node, listen, http }: typeof first) =>
+    node.call('open', { ...shared, listen, http, data: join(scratch.path, name) });
+  const lead = ({ name, node }: typeof first) =>
+    until(`${name} leads`, () => node.call('lead'), WAIT_TIMEOUT_MS);
+  const restart = async (place: typeof first, release: keyof typeof programs) => {
+    await place.node.kill();
+    place.node = start(release);
+    await open(place);
+    await lead(place);
+  };
+  /** The old client reads each page from the other node than the page before. Returns the first cursor. */
+  const walk = async (): Promise<string> => {
+    const pages: { keys: string[]; next: string | null }[] = [];
+    for (const { http } of [first, second, first, second, first, second]) {
+      const input: PageInput = ['old', pages.at(-1)?.next ?? null, pages.length >= 3];
+      const page = await client.call('readPage', http, 'ticket', input);
+      if (typeof page === 'string') throw new Error(`the page ${input} was rejected with ${page}`);
+      pages.push(page);
+    }
+    expect(pages.flatMap(({ keys }) => keys)).toEqual([...'543210012345'].map((rank) => `old/${rank}`));
+    return pages[0]?.next as string;
+  };
+
+  await Promise.all([open(first), open(second)]);
+  for (const [place, other] of [
+    [first, second],
+    [second, first],
+  ] as const) {
+    await lead(place);
+    const board = await place.node.call('store', place.name);
+    if (place === first) await place.node.call('planExports', 'old');
+    await place.node.call('checkpoint');
+    await lead(other);
+    await other.node.call('check', board);
+    await walk();
   }
-  await expect(old.call('checkRate', sides.length)).resolves.toBeUndefined();
+  await first.node.call('checkRate', 2);
+  const plainCursor = await walk();
+  await restart(second, 'old');
+  expect(await walk()).toBe(plainCursor);
+
+  await restart(second, 'today');
+  await restart(first, 'today');
+  const readAfter = (credential: 'ticket' | 'password') =>
+    client.call('readPage', second.http, credential, ['old', plainCursor]);
+  await expect.poll(() => readAfter('ticket'), { timeout: WAIT_TIMEOUT_MS }).toBe('invalid-input');
+  expect(await readAfter('password')).toMatchObject({ keys: ['old/3', 'old/2'] });
+  expect(await walk()).toMatch(/^[\w-]{108}$/);
+  await first.node.call('runExports');
 });

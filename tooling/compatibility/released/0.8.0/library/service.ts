@@ -1,7 +1,8 @@
 /** Writes the state that 0.8.0 added to services, and checks it after a later release has opened the data. It is also a module for `--config`. */
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import { defineService, mapOf, openSmalti, type SmaltiOptions, UnrecoverableError } from 'smalti';
+import { defineService, issueTicket, mapOf, openSmalti, type SmaltiOptions, UnrecoverableError } from 'smalti';
+import { connectService } from 'smalti/client';
 import { SECRETS } from '../../0.6.0/library/service.ts';
 
 interface Card {
@@ -14,6 +15,10 @@ const CARD_COUNT = 6;
 const PAGE_ROWS = 2;
 /** Each of the two stored prefixes uses two starts. The window outlasts the hour after which the tests open the data. */
 const RATE = { limit: 5, windowMs: 86_400_000 };
+
+/** The input of a page: its board, its cursor, and whether it is read in reverse. */
+export type PageInput = [board: string, after: string | null, reverse?: boolean];
+const pageSchema = { '~standard': { version: 1, types: undefined as { input: PageInput; output: PageInput } | undefined, validate: (value: unknown) => ({ value: value as PageInput }) } } as const;
 
 /** The tasks whose failure hook may succeed in this process. */
 const allowed = new Set<string>();
@@ -28,6 +33,13 @@ export const service = defineService({
     save: ({ cards }, [key, card]: [string, Card]) => void cards.set(key, card),
     plan: (_, key: string, { schedule }) => schedule(key, 0, 'mail', key),
     planEvent: (_, key: string, { schedule }) => schedule(key, 500, 'sent', key),
+    /** Stores the cursor after the first page in a task, which only `runNow` starts. */
+    planExport: ({ cards }, [board, reverse]: [string, boolean], { schedule }) =>
+      schedule(`export ${reverse}`, RATE.windowMs, 'exportRest', [board, cards.by.byRank.where(board).page({ limit: PAGE_ROWS, reverse }).next, reverse]),
+    exportRest({ cards, events }, [board, after, reverse]: PageInput) {
+      const { rows } = cards.by.byRank.where(board).page({ after, reverse, limit: CARD_COUNT });
+      events.set(`exported ${rows.map(([, { rank }]) => rank)}`, true);
+    },
     sent: { internal: true, run: ({ events }, key: string) => void events.set(`${key} sent`, true) },
     bounced: {
       internal: true,
@@ -38,9 +50,12 @@ export const service = defineService({
     },
   },
   queries: {
-    page({ cards }, [board, after]: [string, string | null]) {
-      const { rows, next } = cards.by.byRank.where(board).page({ ...(after !== null && { after }), limit: PAGE_ROWS });
-      return { keys: rows.map(([key]) => key), next };
+    page: {
+      schema: pageSchema,
+      run({ cards }, [board, after, reverse]: PageInput) {
+        const { rows, next } = cards.by.byRank.where(board).page({ ...(after !== null && { after }), reverse, limit: PAGE_ROWS });
+        return { keys: rows.map(([key]) => key), next };
+      },
     },
     find: ({ cards }, slug: string) => cards.by.bySlug.get(slug)?.[0],
     hasEvent: ({ events }, event: string) => events.has(event),
@@ -116,6 +131,27 @@ export const serviceApi = {
     allowed.add(`${prefix}/nobody`);
     assert.ok(await scheduled.retry(hook));
     await untilEvent(`${prefix}/nobody bounced`);
+  },
+
+  /** Stores a cursor of each direction in a task. */
+  async planExports(board: string) {
+    for (const reverse of [false, true]) await member.commands.planExport([board, reverse]);
+  },
+
+  /** Runs the tasks of `planExports`, and waits until each has read the rows after its cursor. */
+  async runExports() {
+    for (const reverse of [false, true]) assert.ok(await member.scheduled.runNow(`export ${reverse}`));
+    for (const ranks of ['3,2,1,0', '2,3,4,5']) await untilEvent(`exported ${ranks}`);
+  },
+
+  /** Reads a page as a client, with a ticket or with the password. Returns the reason if the call is rejected. */
+  async readPage(address: string, credential: 'ticket' | 'password', input: PageInput) {
+    const ticket = await issueTicket({ key: SECRETS.ticketKey, subject: 'ada', grants: { query: ['page'] } });
+    const client = await connectService<typeof service>([address], credential === 'ticket' ? { ticket } : { password: SECRETS.password });
+    return await client.queries
+      .page(input)
+      .catch((error): string => error.cause?.reason ?? error.message)
+      .finally(() => client.close());
   },
 
   /** Checks that the rate still counts the starts of `stores` calls of `store`. */
