@@ -17,6 +17,7 @@ const machine = defineService({
         .where()
         .list()
         .map(([each]) => each),
+    page: ({ cards }, after: string | null) => cards.by.byRank.where().page({ after, limit: 1 }),
   },
 });
 
@@ -158,4 +159,15 @@ it('keeps the indexes of a survivor without a checkpoint', async () => {
   await node.close();
   expect(node.group.status().checkpoints?.kept).toEqual([]);
   expect(await recover(data)).toMatchObject({ indexId: ORIGINAL_ID, keys: ['card/1', 'card/0'] });
+});
+
+it.each(['dump', 'backup'])('keeps a cursor valid in a %s', async (command) => {
+  const [file, data] = [newPath(), newPath()];
+  await using original = await open(newPath());
+  for (const rank of [1, 2, 3]) await original.commands.put(rank);
+  const { next } = await original.queries.page(null);
+  await smalti(command, file, ...flagsFor(original));
+  await smalti('restore', file, ...newNodeFlags, '--data', data);
+  await using restored = await open(data);
+  expect(await restored.queries.page(next)).toEqual(await original.queries.page(next));
 });
