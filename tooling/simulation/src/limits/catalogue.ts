@@ -212,6 +212,7 @@ export const INDEX_LIMITS: Limits = {
     { name: 'MAX_VISITED_ENTRIES', values: [3, 8] },
     { name: 'MAX_STEP_MS', values: [SPENT_SLICE, 1, 1, 1, 1] },
   ],
+  'machine/page-scan': [{ name: 'MAX_REJECTED_ROWS', values: [1, 2, 4] }],
 };
 
 /** With these limits, a starting node defers the load of any checkpoint. */

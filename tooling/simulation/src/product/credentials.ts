@@ -11,7 +11,7 @@ export const ticketValidator: TicketValidator = {
     const grants = { write: all, lock: all, put: all, work: all, limit: all, batch: all };
     const ofService = {
       command: ['change', 'sweep', 'probe', 'inflate', 'work', 'ping', 'expire', 'notify', 'editCards'],
-      query: ['select', 'probes', 'endless', 'work', 'ping', 'readCards', 'followCards'],
+      query: ['select', 'probes', 'endless', 'work', 'ping', 'readCards', 'followCards', 'listCards'],
     };
     return { subject, expiresAt: Number(expiry), grants: { ...grants, ...ofService } };
   },

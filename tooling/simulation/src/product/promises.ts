@@ -437,6 +437,12 @@ export const PROMISES = {
     conditions:
       'While an index is being built, or is stale, a read of a map with more than 2,000 rows, or of a paged map with more than 8 MiB, is rejected with `index-not-ready`.',
   },
+  'cursors-are-opaque': {
+    subject: 'Services',
+    text: "A page's cursor is encrypted, and stays valid through failovers, rebuilds and restores.",
+    conditions:
+      'An upgraded group issues plain cursors until the activation. A restore to an earlier time makes later cursors invalid.',
+  },
   'unique-values-stay-unique': {
     subject: 'Services',
     text: 'No command gives a row the values that another row has in a unique index, and no other command is rejected as a duplicate.',

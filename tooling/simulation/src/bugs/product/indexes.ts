@@ -1,9 +1,10 @@
 import type { DrawnLimits } from '../../limits/limit.ts';
 import type { ServiceShape } from '../../product/plan.ts';
 import { type Bug, bugsFor } from '../bug.ts';
-import { archiveSeed, forced } from './forced-plan.ts';
+import { archiveSeed, CLIENTS, forced } from './forced-plan.ts';
 
 const SLOW_BUILDS: DrawnLimits = { 'machine/index-work:MAX_BACKFILL_ROWS': 1 };
+const TINY_PAGES: DrawnLimits = { 'machine/page-scan:MAX_REJECTED_ROWS': 1 };
 /** Either check may be the first to see wrong entries. */
 const WRONG_RESULT = /^(indexes-equal-scans|live-queries-follow).*but a scan has/;
 
@@ -17,6 +18,13 @@ function withIndexes(faults: string[], limits?: DrawnLimits) {
 
 const withEdits = withIndexes(['edit', 'leader-change']);
 const withOlderLeaders = withIndexes(['older-leader']);
+const withTinyPages = withIndexes(['leader-change'], TINY_PAGES);
+/** The state of this group is older than its secret. */
+const withLateSecret = forced([], ['leader-change'], {
+  ...CLIENTS,
+  credential: 'ticket',
+  service: { ...serviceWith(), origin: 'unversioned switch' },
+});
 
 /** Bugs in the upkeep of a service's indexes, and in their reads. */
 export const INDEX_BUGS: readonly Bug[] = [
@@ -58,6 +66,57 @@ export const INDEX_BUGS: readonly Bug[] = [
     'indexed-rows-are-not-recorded': {
       what: 'A live query does not run again when one of its rows changes in a field without an index',
       marks: { 'records-indexed-row': 'undefined' },
+    },
+  }),
+  ...bugsFor(withTinyPages, WRONG_RESULT, {
+    'cursor-lies-on-its-row': {
+      what: 'A cursor has the same edge in both directions, so a page repeats the last row of the one before',
+      seed: 2,
+      marks: { 'cursor-edge': 'stop[0].position' },
+    },
+    'cursor-is-not-bound-to-where': {
+      what: 'A page accepts the cursor of other values of where',
+      seed: 2,
+      marks: { 'binds-where': "''" },
+    },
+    'bound-ends-the-list': {
+      what: 'A page that has rejected too many rows has no next',
+      seed: 2,
+      marks: { 'stop-at-bound': '({ rows, stop: null })' },
+    },
+    'rejected-rows-are-not-recorded': {
+      what: 'A live page does not run again when a row that its filter has rejected starts to match',
+      seed: 10,
+      marks: {
+        'reads-candidate':
+          '((stored) => accepts?.([entry.rowKey, decodeStored(stored)]) === false ? stored : readStoredRow(access, layout, entry))(readStoredRow({ scope: { store: access.scope.store } }, layout, entry))',
+      },
+      symptom: /^live-queries-follow.*keeps/,
+    },
+  }),
+  ...bugsFor(withTinyPages, /^cursors-are-opaque/, {
+    'cursors-stay-plain': {
+      what: 'A state with a secret issues cursors that reveal their rows',
+      seed: 2,
+      marks: { 'issues-plain': 'undefined' },
+    },
+    'secret-is-replaced': {
+      what: 'Each step of a leader draws a new secret for cursors',
+      seed: 2,
+      marks: { 'has-secret': 'undefined' },
+    },
+  }),
+  ...bugsFor(withLateSecret, WRONG_RESULT, {
+    'ticket-holder-passes-plain-cursor': {
+      what: 'The holder of a ticket may pass a plain cursor, and so probe for hidden rows',
+      seed: 3,
+      marks: { 'limited-call': 'false' },
+    },
+    'missing-secret-is-not-recorded': {
+      what: 'A live page keeps its plain cursors when the secret arrives',
+      seed: 8,
+      marks: { 'records-missing-secret': 'undefined' },
+      symptom: /^live-queries-follow.*keeps/,
     },
   }),
   ...bugsFor(withEdits, /^unique-values-stay-unique.*of another row/, {

@@ -217,7 +217,7 @@ export class Site {
     const indexes = 'deployment' in cluster ? cluster.deployment?.indexes : null;
     if (!indexes || this.#random.chance(0.3)) return null;
     const api = cluster.leader?.process?.api as ServiceApi | undefined;
-    return this.#attempt(api?.commands.editCards(indexes.draws.edits()));
+    return this.#attempt(api?.commands.editCards(indexes.draws.edits(false)));
   }
 
   #write(): Promise<{ readonly at: number } | undefined> {

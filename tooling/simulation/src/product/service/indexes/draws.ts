@@ -1,6 +1,7 @@
 import type { SimRandom } from '@smalti/simulator';
 import type { Edit } from './cards.ts';
 import {
+  areEqual,
   type Card,
   type Cursor,
   type Fields,
@@ -32,10 +33,12 @@ const MAX_KEPT_CURSORS = 8;
 export class Draws {
   readonly #random: SimRandom;
   readonly #committedRows: () => readonly Row[];
+  readonly #maxRejected: number;
   /** The newest cursors of each index. They come from any range, direction, node and build. */
   readonly #cursors = new Map<string, Cursor[]>();
 
-  constructor(random: SimRandom, committedRows: () => readonly Row[]) {
+  constructor(random: SimRandom, committedRows: () => readonly Row[], maxRejected: number) {
+    this.#maxRejected = maxRejected;
     this.#random = random;
     this.#committedRows = committedRows;
   }
@@ -47,44 +50,94 @@ export class Draws {
     );
   }
 
-  edits(): Edit[] {
+  /** @param isLimited is true if the holder of a ticket sends the command. */
+  edits(isLimited: boolean): Edit[] {
     const random = this.#random;
-    return Array.from({ length: random.pick([1, 2, 4]) }, () => this.#edit()).flat();
+    return Array.from({ length: random.pick([1, 2, 4]) }, () => this.#edit(isLimited)).flat();
   }
 
-  read(): Read {
+  read(isLimited: boolean): Read {
     const random = this.#random;
     const { fields, mayBeUnique } = random.pick(DEFINITIONS);
-    const method = random.pick(['list', 'page', 'page', 'count', mayBeUnique ? 'get' : 'list'] as const);
-    const all = fields.map((field) => this.#orderedValue(field));
-    if (method === 'get') return { method, fields, values: this.#valuesOfRow(fields) ?? all };
-    const values = all.slice(0, random.pick([0, 0, 1, 1, fields.length]));
+    const method = random.pick([
+      'list',
+      'page',
+      'page',
+      'page',
+      'walk',
+      'count',
+      mayBeUnique ? 'get' : 'list',
+    ] as const);
+    if (method === 'get') {
+      const values = this.#valuesOfRow(fields) ?? fields.map((field) => this.#orderedValue(field));
+      return { method, fields, values };
+    }
+    const cursors = this.#cursors.get(`${fields}`) ?? [];
+    // Most pages take the values of an earlier page, because its cursor is invalid for any others.
+    const isContinued = method === 'page' && cursors.length > 0 && random.chance(0.6);
+    const range = this.#range(fields, isContinued ? random.pick(cursors).values : this.#values(fields));
+    if (method === 'count') return { method, ...range };
+    if (method === 'list')
+      return { method, ...range, reverse: random.chance(0.4), limit: random.pick([0, 1, 4, 100, 100]) };
+    const read = { method, ...range, ...this.#paging(), isLimited };
+    if (method === 'walk') return read;
+    const usable = cursors.filter(({ values }) => areEqual(values, read.values) || random.chance(0.03));
+    const cursor = (chance: number) =>
+      usable.length > 0 && random.chance(chance) ? random.pick(usable) : undefined;
+    const before = cursor(0.3);
+    return before === undefined ? { ...read, after: cursor(0.6), until: cursor(0.5) } : { ...read, before };
+  }
+
+  /** Returns the read of a live list, which mostly has enough rows for several pages. */
+  list(): Read {
+    const random = this.#random;
+    const { fields } = random.pick(DEFINITIONS);
+    return {
+      method: 'page',
+      fields,
+      values: random.chance(0.8) ? [] : this.#values(fields),
+      ...this.#paging(),
+    };
+  }
+
+  #values(fields: Fields): unknown[] {
+    const count = this.#random.pick([0, 0, 1, 1, fields.length]);
+    return fields.slice(0, count).map((field) => this.#orderedValue(field));
+  }
+
+  #range(fields: Fields, values: readonly unknown[]): Pick<Read, 'fields' | 'values' | 'bounds'> {
     const bounded = fields[values.length];
-    const names = bounded === undefined ? [] : ['gt', 'gte', 'lt', 'lte'].filter(() => random.chance(0.12));
+    const names =
+      bounded === undefined ? [] : ['gt', 'gte', 'lt', 'lte'].filter(() => this.#random.chance(0.12));
     const bounds = Object.fromEntries(
       names.map((name) => [name, this.#orderedValue(bounded as string) ?? 1]),
     );
-    if (method === 'count') return { method, fields, values, bounds };
-    const read = { method, fields, values, bounds, reverse: random.chance(0.4) };
-    if (method === 'list') return { ...read, limit: random.pick([0, 1, 4, 100, 100]) };
-    const cursor = () =>
-      random.chance(0.5) ? random.pick(this.#cursors.get(`${fields}`) ?? [undefined]) : undefined;
-    return { ...read, limit: random.pick([1, 2, 5]), after: cursor(), until: cursor() };
+    return { fields, values, bounds };
   }
 
-  #edit(): Edit[] {
+  #paging(): Pick<Read, 'reverse' | 'limit' | 'filter'> {
+    const random = this.#random;
+    const filter = { divisor: random.pick([2, 2, 5]), maxRejected: this.#maxRejected };
+    return {
+      reverse: random.chance(0.4),
+      limit: random.pick([1, 2, 5]),
+      filter: random.chance(0.6) ? filter : undefined,
+    };
+  }
+
+  #edit(isLimited: boolean): Edit[] {
     const random = this.#random;
     const [choice, key] = [random.below(100), random.pick(KEYS)];
     if (choice < 35) return [{ op: 'set', key, card: this.#card() }];
     if (choice < 45) return [this.#update()];
     if (choice < 52) return [{ op: 'swap', keys: [key, random.pick(KEYS)] }];
     if (choice < 62) return [{ op: 'delete', key }];
-    if (choice < 80) return [{ op: 'read', read: this.read() }];
+    if (choice < 80) return [{ op: 'read', read: this.read(isLimited) }];
     if (choice < 93) {
       const edits: Edit[] = [
-        { op: 'read', read: this.read() },
+        { op: 'read', read: this.read(false) },
         this.#update(),
-        { op: 'read', read: this.read() },
+        { op: 'read', read: this.read(false) },
       ];
       return [{ op: 'schedule', key: `cards ${key}`, delayMs: random.pick([0, 0, 2_000]), edits }];
     }

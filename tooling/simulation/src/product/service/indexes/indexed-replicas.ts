@@ -1,8 +1,8 @@
 import type { ApplyContext } from '@smalti/core';
-import type { ServiceHooks } from '@smalti/core-internal';
+import type { RoundCall, ServiceHooks } from '@smalti/core-internal';
 import type { MachineCommand } from '@smalti/machine';
-import { orderedInputCodec } from '@smalti/machine/internal';
-import { CATALOG_KEY } from '@smalti/machine/internal/offline';
+import { callNameBytes, orderedInputCodec } from '@smalti/machine/internal';
+import { CATALOG_KEY, SECRET_KEY } from '@smalti/machine/internal/offline';
 import type { SimRandom } from '@smalti/simulator';
 import type { TestNode } from 'smalti/internal';
 import type { DrawnLimits } from '../../../limits/limit.ts';
@@ -10,24 +10,31 @@ import type { Cluster } from '../../cluster.ts';
 import type { CardCode, CardObserver, Declaration, RawStore, Reader } from './cards.ts';
 import { DEFINITIONS, Draws } from './draws.ts';
 import {
+  findDeclared,
   findIndex,
   type IndexCode,
   LoggedIndexes,
   type LoggedWrites,
+  type Revision,
   readCatalog,
 } from './logged-indexes.ts';
 import {
   Answer,
   answerByScan,
+  answerOfIndex,
   CARDS_PREFIX,
   type Card,
+  cursorByScan,
   decode,
   hasDuplicate,
   type Read,
   type Row,
+  type Secret,
 } from './scan.ts';
 
 const DEFAULT_MAX_SORTED_ROWS = 2_000;
+const DEFAULT_MAX_REJECTED_ROWS = 1_000;
+const MAX_SECRET_DELAY_MS = 60_000;
 
 /** The members of a service's state machine that this file uses, besides its hooks. */
 export interface Replica extends ServiceHooks {
@@ -60,13 +67,17 @@ export class IndexedReplicas implements CardObserver {
   readonly #cardsByStoredValue = new Map<string, Card>();
   /** True if a read has been refused in the run of the current command. */
   #hasRefusedRead = false;
+  /** No step writes the secret of cursors before this time. The first step sets it. */
+  #secretDueAt: number | undefined;
 
   constructor(cluster: Cluster, limits: DrawnLimits) {
     this.#cluster = cluster;
     this.#limits = limits;
     this.#random = cluster.world.sim.random.fork(`indexes ${cluster.prefix}`);
     this.log = new LoggedIndexes(cluster.world);
-    this.draws = new Draws(this.#random, () => this.log.current.rows);
+    const maxRejected =
+      (limits['machine/page-scan:MAX_REJECTED_ROWS'] as number) ?? DEFAULT_MAX_REJECTED_ROWS;
+    this.draws = new Draws(this.#random, () => this.log.current.rows, maxRejected);
   }
 
   get olderNodes(): TestNode[] {
@@ -108,23 +119,28 @@ export class IndexedReplicas implements CardObserver {
         this.log.leaders.set(at.term, code);
         this.log.runsWithUsableIndexes.delete(`${at.term} ${at.index}`);
       }
-      return prepare(calls, maxBytes);
+      return prepare(
+        calls.map((call) => this.#delaySecret(call)),
+        maxBytes,
+      );
     };
     replica.apply = (command, context) => {
       if (this.log.commit(command, context.at) && command.name === '@index') this.onStep?.();
       const result = apply(command, context);
-      const rows = this.log.rowsAfter(context.at.index);
-      if (rows !== undefined) for (const each of liveResults.values()) this.#checkUnmarked(id, each, rows);
+      const revision = this.log.revisionAfter(context.at.index);
+      if (revision !== undefined)
+        for (const each of liveResults.values()) this.#checkUnmarked(id, code, each, revision);
       return result;
     };
     if (code.isOlderRelease) imitateOlderRelease(replica);
   }
 
-  onAnswer(reader: Reader, read: Read, answer: string, store: RawStore): void {
+  onAnswer(reader: Reader, read: Read, answer: string, store: RawStore, cursor?: string): void {
     const { world } = this.#cluster;
     const [rows, index] = [this.scan(store), findIndex(readCatalog(store), read.fields)];
     const isBuilt = index !== undefined && index.phase !== 'building';
-    const expected = answerByScan(rows, read);
+    const storedSecret = store.get(SECRET_KEY);
+    const expected = answerOfIndex(rows, read, decodeSecret(storedSecret));
     this.#hasRefusedRead ||= answer === Answer.notReady;
     // A leader never distrusts the indexes of its own fork.
     const mayBeUnusable = !isBuilt || reader.endsWith('query');
@@ -137,9 +153,14 @@ export class IndexedReplicas implements CardObserver {
       );
     else if (isBuilt) this.#countAnswer(reader, read, answer);
     else world.count('index answer by a sort');
+    if (cursor === undefined || answer !== expected) return;
+    const isPlain = storedSecret === undefined;
+    if (!isPlain && cursor.includes('.'))
+      world.fail('cursors-are-opaque', `${describe(reader, read)} returns the plain cursor ${cursor}`);
+    // No caller sees the cursors of a secret that is never committed.
+    if (isPlain || storedSecret === this.log.current.storedSecret)
+      this.draws.addCursor(read.fields, cursorByScan(rows, read, cursor, isPlain));
   }
-
-  readonly onCursor: CardObserver['onCursor'] = (fields, cursor) => this.draws.addCursor(fields, cursor);
 
   onEdited({ term, index }: ApplyContext['at'], writtenKeys: readonly string[], store: RawStore): void {
     const unique = readCatalog(store).indexes.filter(({ isUnique }) => isUnique);
@@ -168,8 +189,31 @@ export class IndexedReplicas implements CardObserver {
     const { world } = this.#cluster;
     world.count(`index answer to a ${reader}`);
     world.count(`index answer of ${read.method}`);
-    if (read.after !== undefined && read.until !== undefined) world.count('index page between two cursors');
+    const cursors = [read.after, read.until, read.before].filter((each) => each !== undefined);
+    const form = cursors.some(({ side }) => side === 'plain') ? 'plain' : 'opaque';
+    if (answer === Answer.invalidCursor) world.count(`index page that refuses its ${form} cursor`);
+    else if (cursors.length > 0) {
+      if (cursors.length === 2) world.count('index page between two cursors');
+      if (read.filter !== undefined)
+        world.count(`index page with a filter ${read.before ? 'before' : 'after'} a cursor`);
+      if (form === 'plain' && this.log.current.storedSecret !== undefined)
+        world.count('index page with an older plain cursor');
+    }
+    if (answer === Answer.ofPage([], 'a new cursor')) world.count('index page that stops without a row');
     if (answer === Answer.severalRows) world.count('index with an older duplicate');
+  }
+
+  /**
+   * Every simulated group is activated from its start. So the steps of a group whose state is older than its
+   * secret see no activation for a while, as in a rolling upgrade, and the group issues plain cursors.
+   */
+  #delaySecret(call: RoundCall): RoundCall {
+    const { world, isChecking } = this.#cluster;
+    if (isChecking || String.fromCharCode(...(callNameBytes(call.command) ?? [])) !== '@index') return call;
+    this.#secretDueAt ??= world.sim.now + this.#random.between(0, MAX_SECRET_DELAY_MS);
+    return world.sim.now < this.#secretDueAt
+      ? { ...call, context: { ...call.context, activation: 0 } }
+      : call;
   }
 
   #mayRefuseToSort(rows: readonly Row[], store: RawStore): boolean {
@@ -181,10 +225,13 @@ export class IndexedReplicas implements CardObserver {
   }
 
   /** A live query that an entry has not marked keeps its result, which must therefore still be right. */
-  #checkUnmarked(id: string, { read, last }: LiveResult, rows: readonly Row[]): void {
+  #checkUnmarked(id: string, code: IndexCode, { read, last }: LiveResult, revision: Revision): void {
     const { world } = this.#cluster;
     if (last?.answer === undefined || last.answer === Answer.notReady) return;
-    const expected = answerByScan(rows, read);
+    const { rows, storedSecret } = revision;
+    const expected = findDeclared(code.declarations, read.fields)
+      ? answerOfIndex(rows, read, decodeSecret(storedSecret))
+      : answerByScan(rows, read);
     if (last.answer !== expected)
       world.fail(
         'live-queries-follow',
@@ -197,6 +244,10 @@ export class IndexedReplicas implements CardObserver {
 export function describe(reader: Reader, { method, fields, ...rest }: Read): string {
   const text = JSON.stringify(rest, (_, value) => (typeof value === 'bigint' ? `${value}n` : value));
   return `the ${method} by ${fields} in a ${reader} with ${text}`;
+}
+
+export function decodeSecret(stored: string | undefined): Secret | undefined {
+  return stored === undefined ? undefined : decode(stored);
 }
 
 /** Returns the open live queries of the cards on a replica, by their tracked calls. */

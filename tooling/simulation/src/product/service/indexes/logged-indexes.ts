@@ -1,5 +1,5 @@
 import type { ApplyContext } from '@smalti/core';
-import { CATALOG_KEY, STAMP_KEY } from '@smalti/machine/internal/offline';
+import { CATALOG_KEY, SECRET_KEY, STAMP_KEY } from '@smalti/machine/internal/offline';
 import type { World } from '../../world.ts';
 import type { LoggedCommand } from '../ledger.ts';
 import type { Declaration, RawStore } from './cards.ts';
@@ -29,11 +29,12 @@ export interface IndexCode {
 
 export type LoggedWrites = LoggedCommand & { readonly ranges?: readonly (readonly [string, string])[] };
 
-/** The state after an entry that has changed the cards, the catalog or the stamp. */
-interface Revision {
+/** The state after an entry that has changed the cards, the catalog, the stamp or the secret of cursors. */
+export interface Revision {
   readonly rows: readonly Row[];
   readonly catalog: Catalog;
   readonly stampedCluster: string | null;
+  readonly storedSecret?: string | undefined;
 }
 
 export function readCatalog(store: Pick<RawStore, 'get'>): Catalog {
@@ -52,6 +53,8 @@ export class LoggedIndexes {
   /** The last run at each of these positions has met no index that may refuse it. */
   readonly runsWithUsableIndexes = new Set<string>();
   current: Revision = { rows: [], catalog: readCatalog(new Map()), stampedCluster: null };
+  /** The rows of each revision of this cluster, from the oldest on. */
+  readonly history = [this.current.rows];
   readonly #world: World;
   readonly #revisions = new Map<number, Revision>();
   #lastIndex = 0;
@@ -67,12 +70,13 @@ export class LoggedIndexes {
   /** Continues from the state that another cluster had at `index`. */
   restore(original: LoggedIndexes, index: number): void {
     for (const [each, revision] of original.#revisions) if (each <= index) this.current = revision;
+    this.history.push(this.current.rows);
     this.#lastIndex = index;
   }
 
-  /** Returns the rows after an entry, or undefined if it has changed nothing that concerns an index. */
-  rowsAfter(index: number): readonly Row[] | undefined {
-    return this.#revisions.get(index)?.rows;
+  /** Returns the state after an entry, or undefined if it has changed nothing that concerns an index. */
+  revisionAfter(index: number): Revision | undefined {
+    return this.#revisions.get(index);
   }
 
   /** Receives each command that any replica applies, and returns true for its first application. */
@@ -81,12 +85,18 @@ export class LoggedIndexes {
     this.#lastIndex = index;
     const [before, after, leader] = [this.current, applyTo(this.current, command), this.leaders.get(term)];
     if (after !== before) this.#revisions.set(index, after);
+    if (after.rows !== before.rows) this.history.push(after.rows);
     this.current = after;
+    if (before.storedSecret !== undefined && after.storedSecret !== before.storedSecret)
+      this.#world.fail(
+        'cursors-are-opaque',
+        `entry ${index} replaces the secret, so all cursors become invalid`,
+      );
     if (leader === undefined) return true;
     this.#countProgress(command);
     if (command.reason !== undefined) this.#checkRejection(command, `${term} ${index}`);
     else if (leader.isOlderRelease) this.#countOlderWrite(before, after);
-    else if (after !== before) {
+    else if (after !== before && !isOnlySecret(command)) {
       this.#checkCatalog(before, after, leader, index);
       this.#checkUniqueness(before, after, leader, index);
     }
@@ -185,11 +195,17 @@ export function findDeclared(declarations: readonly Declaration[], fields: Field
   return declarations.find((each) => `${each.fields}` === `${fields}`);
 }
 
+/** A command that writes no card need not add its leader's indexes, even if it is the first. */
+function isOnlySecret({ keys = [] }: LoggedWrites): boolean {
+  return keys.some(([key]) => key === SECRET_KEY) && !keys.some(([key]) => key === STAMP_KEY);
+}
+
 /** Returns the same object if the writes concern no index. */
 function applyTo(revision: Revision, { ranges = [], keys = [] }: LoggedWrites): Revision {
   let next = ranges.some(([from]) => from === CARDS_PREFIX) ? { ...revision, rows: [] } : revision;
   for (const [key, value] of keys) {
     if (key === CATALOG_KEY) next = { ...next, catalog: decode(value as string) };
+    else if (key === SECRET_KEY) next = { ...next, storedSecret: value };
     else if (key === STAMP_KEY) next = { ...next, stampedCluster: decode<[string]>(value as string)[0] };
     else if (key.startsWith(CARDS_PREFIX)) {
       const rowKey = key.slice(CARDS_PREFIX.length);

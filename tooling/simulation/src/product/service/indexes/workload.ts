@@ -8,10 +8,10 @@ import { MAX_RECOVERY_MS } from '../../world.ts';
 import { apiOf, hasServiceApi, identityOf } from '../api.ts';
 import type { Deployment } from '../deployment.ts';
 import { DEFINITIONS } from './draws.ts';
-import { describe, type IndexedReplicas } from './indexed-replicas.ts';
+import { decodeSecret, describe, type IndexedReplicas } from './indexed-replicas.ts';
 import { dropKey, findIndex } from './logged-indexes.ts';
 import { upgradeAll, waitForIndexes } from './recovery.ts';
-import { Answer, answerByScan, type Read } from './scan.ts';
+import { Answer, answerByScan, answerOfIndex, type Read } from './scan.ts';
 
 const READERS = ['command', 'scheduled command', 'query', 'live query'];
 /** The checks within the replicas decide whether these rejections are right. */
@@ -21,6 +21,8 @@ const EXPECTED_REASONS = ['duplicate', 'index-not-ready', 'REFUSED'];
 export const RARE_INDEX_SITUATIONS = [
   'index build that waits for memory',
   'index with a new unique value during its build',
+  'index page with an older plain cursor',
+  'index page that refuses its plain cursor',
 ];
 /** The archive seeds of a thorough run must reach these situations. */
 export const RESTORED_INDEX_SITUATIONS = [
@@ -34,9 +36,12 @@ export const RESTORED_INDEX_SITUATIONS = [
 export const INDEX_WORKLOAD: Workload = {
   situations: [
     ...READERS.flatMap((each) => [`answer to a ${each}`, `not ready for a ${each}`]),
-    ...['list', 'page', 'count', 'get'].map((each) => `answer of ${each}`),
+    ...['list', 'page', 'walk', 'count', 'get'].map((each) => `answer of ${each}`),
     'answer by a sort',
     'page between two cursors',
+    ...['after', 'before'].map((each) => `page with a filter ${each} a cursor`),
+    'page that stops without a row',
+    'page that refuses its opaque cursor',
     'result that outlasts a write',
     'added to a filled map',
     'build in several steps',
@@ -143,12 +148,19 @@ class CardUsers implements RunningWorkload {
     });
     await waitForIndexes(this.#cluster, this.#indexes);
     // A node whose code alone declares an index cannot use it, until it leads.
-    const { catalog, rows } = this.#indexes.log.current;
+    const { catalog, rows, storedSecret } = this.#indexes.log.current;
     const isBuilt = ({ fields }: Read) => findIndex(catalog, fields) !== undefined;
+    // Code that lacks the index accepts every cursor.
+    const answersOf = (read: Read) => [
+      answerByScan(rows, read),
+      answerOfIndex(rows, read, decodeSecret(storedSecret)),
+    ];
     await world.eventually('live-queries-follow', MAX_RECOVERY_MS, () => {
       const stale = [...this.#followers].find(
         ({ app, read, answer }) =>
-          app.isOpen && answer !== answerByScan(rows, read) && (answer !== Answer.notReady || isBuilt(read)),
+          app.isOpen &&
+          !answersOf(read).includes(answer ?? '') &&
+          (answer !== Answer.notReady || isBuilt(read)),
       );
       return stale === undefined
         ? null
@@ -173,14 +185,18 @@ class CardUsers implements RunningWorkload {
     return this.#deployment.isReady && this.#deployment.offersServiceTo(app);
   }
 
+  #isLimited({ isMember }: App): boolean {
+    return !isMember && this.#cluster.shape.credential === 'ticket';
+  }
+
   /** Sends a command and a query at once. */
   async #call(app: App): Promise<void> {
     const [{ commands, queries }, { draws }] = [apiOf(app), this.#indexes];
     const { options } = identityOf(this.#cluster, app);
     const consistency = app.random.pick(['strong', 'weak'] as const);
     const calls = [
-      commands.editCards(draws.edits(), options),
-      queries.readCards(draws.read(), { ...options, consistency }),
+      commands.editCards(draws.edits(this.#isLimited(app)), options),
+      queries.readCards(draws.read(this.#isLimited(app)), { ...options, consistency }),
     ];
     await Promise.all(calls.map((call) => app.attemptStrictly(call.catch(ignoreExpectedRejection))));
   }
@@ -203,7 +219,11 @@ class CardUsers implements RunningWorkload {
   async #follow(app: App): Promise<void> {
     const options = { ...identityOf(this.#cluster, app).options, signal: app.signal };
     while (app.isOpen && !app.signal.aborted) {
-      const follower = { app, read: this.#indexes.draws.read(), answer: null as string | null };
+      const follower = {
+        app,
+        read: this.#indexes.draws.read(this.#isLimited(app)),
+        answer: null as string | null,
+      };
       this.#followers.add(follower);
       // The result of some reads never changes.
       const replaced = new AbortController();
