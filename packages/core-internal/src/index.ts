@@ -34,7 +34,13 @@ export {
   SESSION_STEP_MS,
 } from './client-sessions/session-limits.ts';
 export { ERROR_CATALOGUE, type ErrorDescription } from './errors/error-catalogue.ts';
-export { type InputIssue, joinIssues, splitIssues } from './errors/input-issues.ts';
+export {
+  type DuplicateDetails,
+  type InputIssue,
+  joinDetails,
+  pickRejectionDetails,
+  splitDetails,
+} from './errors/rejection-details.ts';
 export { awaitNextPart, withUnknownOutcome } from './errors/unknown-outcome.ts';
 export { decodeActivation, encodeActivation, isActivated } from './machines/activation.ts';
 export { HandlerSlice } from './machines/handler-slice.ts';

@@ -431,7 +431,7 @@ describe('a unique index', () => {
     ],
     ['a duplicate that is deleted again', [['x', { rank: 1 }], ['x']], undefined],
     ['a duplicate before a clear', [['x', { rank: 1 }], null], undefined],
-    ...[undefined, null, Number.NaN, [1]].map((rank): [string, Change[], undefined] => [
+    ...[undefined, null].map((rank): [string, Change[], undefined] => [
       `${rank} twice`,
       [
         ['x', { rank }],
@@ -453,7 +453,10 @@ describe('a unique index', () => {
     const replica = new IndexedReplica(unique).fill(1);
     const sent = replica.group.execute(unique.command('write', [['x', { rank: 0 }]]));
     await expect(sent).rejects.toMatchObject({
-      cause: { message: 'another row of cards has the same rank' },
+      cause: {
+        message:
+          'another row of cards has the same rank\nduplicate: {"map":"cards","index":"byRank","fields":["rank"]}',
+      },
     });
   });
 

@@ -1,5 +1,7 @@
 import type { CallOptions, ReadOptions } from '@smalti/collections';
+import { badOption, readOptions } from '@smalti/collections/internal/backend';
 import type { StateMachine } from '@smalti/core';
+import { type ServiceHooks, serviceOf } from '@smalti/core-internal';
 import {
   type CallsOf,
   callsOf,
@@ -35,6 +37,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   /** Lists, retries, cancels and runs the scheduled tasks, and puts them on hold. */
   readonly scheduled: TaskControls;
   readonly #drainActions: (timeoutMs?: number) => unknown;
+  readonly #hooks: ServiceHooks;
   readonly #service: ServiceDefinition<Commands, Queries>;
 
   /** `openSmalti` creates it. */
@@ -44,6 +47,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   ) {
     super(member, service);
     this.#service = service;
+    this.#hooks = serviceOf(member.machine) as ServiceHooks;
     this.#drainActions = (timeoutMs) => member.group.drainActions(timeoutMs);
     this.scheduled = service.scheduled({
       execute: async (command) => ({ result: await this.execute(command) }),
@@ -68,6 +72,37 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
       QUERY_OPTIONS,
       (name, input, { caller, ...options }) =>
         this.query(this.#service.query(name, input, { caller }), options),
+    );
+  }
+
+  /**
+   * [Drops an index](docs/toolkit/indexes.md#remove-an-index) that the leader's code no longer declares.
+   * Resolves with false if there is nothing to drop, so a program may repeat the call.
+   *
+   * @param fields the fields of the former declaration, with their directions.
+   * @throws SmaltiError `REJECTED` with the reason `declared` while the leader's code declares it, as during
+   * a rolling deploy.
+   */
+  async dropIndex(
+    map: string,
+    fields: readonly string[],
+    options: CallOptions & {
+      /** If true, the index stays, and only stops refusing duplicates. Default: false. */
+      readonly unique?: boolean | undefined;
+    } = {},
+  ): Promise<boolean> {
+    const { unique = false, ...call } = readOptions('dropIndex', options, {
+      signal: true,
+      timeoutMs: true,
+      unique: true,
+    });
+    if (typeof unique !== 'boolean') throw badOption('dropIndex', 'unique', unique, 'a boolean');
+    const group = {
+      execute: async (command: unknown) => ({ result: await this.execute(command as MachineCommand, call) }),
+    };
+    // A service that logs no writes yet has no indexes, and cannot log the call.
+    return (
+      this.#hooks.logsWrites && (await this.#hooks.dropIndex(group, { map, fields, isUniqueOnly: unique }))
     );
   }
 

@@ -3,6 +3,7 @@ import { request as requestSecurely } from 'node:https';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { onAbort } from '@smalti/core';
+import { pickRejectionDetails } from '@smalti/core-internal';
 import type { ClientTls } from '@smalti/node/internal';
 
 /** A request to the HTTP interface of a node. */
@@ -37,15 +38,13 @@ export type NodeAnswer =
 
 type FailedAnswer = Extract<NodeAnswer, { readonly ok: false }>;
 
-/** The reason why a request failed, or why its outcome is unknown. */
+/** The reason why a request failed, or why its outcome is unknown. It also has the details of a rejection. */
 export interface Failure {
   readonly code: string;
   readonly message: string;
   readonly outcome: 'not-applied' | 'unknown' | null;
   /** A machine-readable reason, if the group refused the request. */
   readonly reason: string | null;
-  /** The issues that a schema has found in the input of a call. */
-  readonly issues?: unknown;
 }
 
 /** The client waits this much longer than the node's own timeout. */
@@ -188,13 +187,13 @@ export function parseResponse(
     );
   }
   if (status === 200) return { ok: true, body };
-  const { code, message, outcome, reason, issues } = body;
+  const { code, message, outcome, reason } = body;
   const failure = {
     code: String(code),
     message: `${address}: ${String(message)}`,
     outcome: outcome === 'unknown' || outcome === 'not-applied' ? outcome : null,
     reason: typeof reason === 'string' ? reason : null,
-    ...(issues === undefined ? {} : { issues }),
+    ...pickRejectionDetails(body),
   } as const;
   return { ok: false, failure };
 }

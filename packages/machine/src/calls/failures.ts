@@ -2,7 +2,12 @@
 // can be replicated and returned to the caller. It also reports bugs in handlers and failed tasks to the
 // node's logger, at a limited rate.
 import { type LogFields, RejectCommand, SmaltiError } from '@smalti/core';
-import { type InputIssue, type ServiceHost, ServiceReason } from '@smalti/core-internal';
+import {
+  type DuplicateDetails,
+  type InputIssue,
+  type ServiceHost,
+  ServiceReason,
+} from '@smalti/core-internal';
 import { type CallKind, outcomeOf, SchemaPromiseError } from '../declaration/call-input.ts';
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import type { ScheduledTask } from '../declaration/service-types.ts';
@@ -13,9 +18,16 @@ export interface Failure {
   readonly message: string;
   /** The issues for which a schema has refused the input. */
   readonly issues?: readonly InputIssue[] | undefined;
+  /** The unique index that has refused the call. */
+  readonly duplicate?: DuplicateDetails | undefined;
+  /**
+   * A warning for the leader's log, which may name rows that the caller must not know. It is never
+   * replicated. Each `subject` has its own rate limit.
+   */
+  readonly note?: { readonly subject: string; readonly text: string };
   /**
    * The stack frames of a fault in the user's code, which may be empty. Only failures that have this member
-   * are logged.
+   * are logged as errors.
    */
   readonly frames?: string;
   /** True if the call was not run, because a similar call has timed out. */
@@ -44,7 +56,7 @@ export const AWAITS_INDEX = `${HIDDEN_PREFIX}index-not-ready`;
 
 /** Smalti throws this class for its own rejections. */
 export class OwnRejection extends RejectCommand {
-  readonly facts: Pick<Failure, 'issues' | 'awaitsIndex'>;
+  readonly facts: Pick<Failure, 'issues' | 'duplicate' | 'note' | 'frames' | 'awaitsIndex'>;
 
   constructor(reason: string, message: string, facts: OwnRejection['facts'] = {}) {
     super(reason, message);
@@ -171,10 +183,11 @@ export class FaultLog {
   }
 
   /** @param task the key of the task for which an action ran. */
-  report(handler: string, { reason, message, frames, schemaPromise }: Failure, task?: string): void {
+  report(handler: string, { reason, message, frames, note, schemaPromise }: Failure, task?: string): void {
     schemaPromise?.catch((thrown: unknown) =>
       this.report(handler, { frames: '', ...toFailure(`a schema in the call of ${handler}`, thrown) }),
     );
+    if (note !== undefined) this.#reportNote(handler, reason, note);
     if (frames === undefined) return;
     const count = this.#countRepeats(`${handler} ${reason}${frames}`);
     if (count === 0) return;
@@ -185,6 +198,12 @@ export class FaultLog {
       count,
       ...(frames === '' ? {} : { stack: message + frames }),
     });
+  }
+
+  #reportNote(handler: string, reason: string, { subject, text }: NonNullable<Failure['note']>): void {
+    const count = this.#countRepeats(`${handler} ${subject}`);
+    if (count > 0)
+      this.#log('warn', `the command ${handler} was rejected, because ${text}`, { handler, reason, count });
   }
 
   reportAbandoned(handler: string): void {

@@ -5,7 +5,7 @@
 // change.
 import { pathOf } from '../declaration/map-declarations.ts';
 import { encodeText } from '../values/binary-string.ts';
-import { encodeStored } from '../values/value-codec.ts';
+import { decodeStored, encodeStored } from '../values/value-codec.ts';
 import { Tag } from '../values/value-format.ts';
 
 export interface Field {
@@ -42,10 +42,37 @@ export function encodeValue(value: unknown, { isDescending }: Field): string | n
 
 /** Returns false if a field is missing, null or without an order. Such a row conflicts with no other. */
 export function hasAllValues(stored: string, fields: readonly Field[]): boolean {
-  return fields.every((field) => {
-    const kind = kindOf(encodePart(stored, field), field);
-    return kind > Kind.null && kind < Kind.other;
-  });
+  return fields.every((field) => classify(stored, field) === 'comparable');
+}
+
+/**
+ * Returns `absent` for null or a missing field, `comparable` for a value with an order, and else its type.
+ */
+export function classify(stored: string, { path }: Field) {
+  const reader = new StoredReader(stored);
+  switch (reader.seek(path) ? reader.byte() : Tag.undefined) {
+    case Tag.undefined:
+    case Tag.null:
+      return 'absent';
+    case Tag.bytes:
+      return 'a Uint8Array';
+    case Tag.array:
+      return 'an array';
+    case Tag.object:
+      return 'an object';
+    case Tag.nan:
+      return 'NaN';
+    case Tag.date:
+      return reader.byte() === Tag.nan ? 'an invalid Date' : 'comparable';
+    default:
+      return 'comparable';
+  }
+}
+
+/** Returns the stored form of a field with sorted keys, so that it is the same for equal values. */
+export function canonicalField(stored: string, { path }: Field): string {
+  const reader = new StoredReader(stored);
+  return encodeStored(reader.seek(path) ? decodeStored(reader.value()) : undefined);
 }
 
 /** Returns the bytes of a field that is a string, the hex digits of a bigint, and otherwise 0. */
@@ -157,6 +184,13 @@ class StoredReader {
     const length = this.#varint();
     this.#offset += length;
     return this.#stored.slice(this.#offset - length, this.#offset);
+  }
+
+  /** Returns the stored form of the next value. */
+  value(): string {
+    const from = this.#offset;
+    this.#skipValue();
+    return this.#stored.slice(from, this.#offset);
   }
 
   number(tag: number): number {

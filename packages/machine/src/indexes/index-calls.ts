@@ -3,6 +3,7 @@
 import { RejectCommand, SmaltiError } from '@smalti/core';
 import type { IndexHooks } from '@smalti/core-internal';
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
+import { isField } from '../declaration/map-declarations.ts';
 import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
 import { inputCodec } from '../values/value-codec.ts';
 import { type Definition, describeIndex, layoutOf, progressKeyOf } from './catalog.ts';
@@ -53,6 +54,10 @@ function drop(scope: IndexingWriteSet, definition: Definition, isUniqueOnly: boo
 }
 
 export const dropIndex: IndexHooks['dropIndex'] = async (group, { map, fields, isUniqueOnly }) => {
+  if (typeof map !== 'string' || !Array.isArray(fields) || fields.length === 0 || !fields.every(isField)) {
+    const text = `cannot drop the index ${String(fields)} of ${String(map)}: pass the map's name and an array of the index's fields, as in dropIndex('cards', ['board', '-rank'])`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+  }
   const call = encodeIndexCall(isUniqueOnly ? 'drop-unique' : 'drop', { map, fields });
   const result = (await group.execute(call)).result as Result | false;
   if (result === 'done' || result === 'missing') return result === 'done';

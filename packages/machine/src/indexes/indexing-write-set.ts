@@ -9,8 +9,9 @@ import { MAX_KEY_BYTES, PREFIX_END } from '../maps/machine-map.ts';
 import { encodeStored } from '../values/value-codec.ts';
 import { CATALOG_KEY, type Catalog, countKeys, type Index, type Layout, STAMP_KEY } from './catalog.ts';
 import { encodeParts, fieldLength, hasAllValues } from './entry-keys.ts';
-import { countEntries, type IndexAccess, type SortedEntries } from './entry-reads.ts';
+import { countEntries, type IndexAccess, readEntries, type SortedEntries } from './entry-reads.ts';
 import type { ReplicaIndexes } from './replica-indexes.ts';
+import { duplicateRejection, incomparableRejection } from './unique-rejections.ts';
 
 /** Gives one run of a command access to the leader's fork, and keeps the indexes of that fork. */
 export class IndexingWriteSet extends WriteSet implements IndexAccess {
@@ -111,10 +112,12 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
     for (const [index, claims] of this.#claims) {
       if (claims.size === 0) continue;
       const count = this.#counterOf(index);
-      if (![...claims.values()].some((parts) => /* mark: unique-count */ count(parts) > 1)) continue;
-      // The caller may not be allowed to know the other row.
-      const text = `another row of ${index.map} has the same ${index.fields.map(pathOf).join(' and ')}`;
-      this.rejectWith(new OwnRejection('duplicate', text));
+      for (const [rowKey, parts] of claims) {
+        if (!(/* mark: unique-count */ (count(parts) > 1))) continue;
+        const rivals = readEntries(this, index, { low: parts, high: parts + PREFIX_END }, false, 2);
+        const other = rivals.find((each) => each.rowKey !== rowKey)?.rowKey ?? '';
+        this.rejectWith(duplicateRejection(index, this.replica.declared, [rowKey, other], this.isActivated));
+      }
     }
   }
 
@@ -122,6 +125,11 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
     const { prefix, parsedFields } = index;
     const before = previous === undefined ? undefined : encodeParts(previous, parsedFields);
     const after = value === undefined ? undefined : encodeParts(value, parsedFields);
+    // All values without an order have the same part, so equal parts do not excuse a write from this check.
+    if (index.isUnique && value !== undefined) {
+      const rejection = incomparableRejection(index, this.replica.declared, previous, value);
+      if (rejection !== null) this.rejectWith(rejection);
+    }
     if (before === after) return;
     if (after !== undefined && after.length > MAX_KEY_BYTES)
       this.#checkFields(index, previous, value as string);
@@ -141,7 +149,7 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
       const length = fieldLength(value, field);
       if (length <= MAX_KEY_BYTES) continue;
       if (previous !== undefined && fieldLength(previous, field) > MAX_KEY_BYTES) continue;
-      const text = `the indexed field ${pathOf(fields[at] as string)} of ${map} is too long: it has ${length} bytes, but the limit is ${MAX_KEY_BYTES}. Index a hash or the start of the text. If the index is no longer declared, remove it with smalti drop-index`;
+      const text = `the indexed field ${pathOf(fields[at] as string)} of ${map} is too long: it has ${length} bytes, but the limit is ${MAX_KEY_BYTES}. Index a hash or the start of the text. If the index is no longer declared, remove it with dropIndex or smalti drop-index`;
       this.rejectWith(new OwnRejection(ServiceReason.tooLarge, text));
     }
   }

@@ -7,7 +7,7 @@ import type { SessionKey } from '@smalti/core-internal';
 import {
   type CommandTurns,
   isActivated,
-  joinIssues,
+  joinDetails,
   type RoundCall,
   type ServiceHost,
   ServiceReason,
@@ -157,7 +157,7 @@ export class CommandRunner implements Batch<Uint8Array> {
   fail({ name, builtIn }: Call, failure: Failure): Uint8Array {
     const { message } = failure;
     const reason = builtIn === undefined ? failure.reason : builtInReasonOf(failure, this.#lastScope);
-    let command = encodeRejection(name, reason, joinIssues(message, failure.issues));
+    let command = encodeRejection(name, reason, joinDetails(message, failure));
     for (
       let length = command.length >> 1;
       command.length > this.#host.maxCommandBytes && length > 0;

@@ -13,7 +13,7 @@ import {
 } from '@smalti/core';
 import { brand } from '@smalti/core/internal';
 import type { CommandId } from '@smalti/core-internal';
-import { abortedError, splitIssues } from '@smalti/core-internal';
+import { abortedError, splitDetails } from '@smalti/core-internal';
 import { SKIPPED_REASON } from '../formats/skip.ts';
 
 /** An error from a call on a group. */
@@ -206,7 +206,7 @@ export function sessionUnknown(outcome: Outcome, id: CommandId | null): GroupErr
  */
 export function rejectedError(reason: RejectCommand, refused: readonly number[], of: number): GroupError {
   const whole = refused.length === of;
-  const { cause, details } = splitIssues(reason);
+  const { cause, details } = splitDetails(reason);
   const text = whole
     ? cause.message
     : `${cause.message} (part ${refused.join(', ')} of a batch of ${of} commands; the others took effect)`;

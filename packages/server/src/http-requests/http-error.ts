@@ -33,8 +33,8 @@ export class HttpError extends Error {
   readonly reason: string | null;
   /** The suggested delay before a retry, in milliseconds, or null if it is unknown. */
   readonly retryAfterMs: number | null;
-  /** The issues that a schema has found in the input of a call, or undefined. */
-  readonly issues: unknown;
+  /** The details of a service's rejection, which become members of the body. */
+  readonly details: Readonly<Record<string, unknown>>;
 
   constructor(
     status: ContentfulStatusCode,
@@ -43,14 +43,14 @@ export class HttpError extends Error {
     outcome: Outcome = 'none',
     retryAfterMs: number | null = null,
     reason: string | null = null,
-    issues?: unknown,
+    details: HttpError['details'] = {},
   ) {
     super(message);
     this.status = status;
     this.code = code;
     this.outcome = outcome;
     this.reason = reason;
-    this.issues = issues;
+    this.details = details;
     this.retryAfterMs = retryAfterMs;
   }
 }
@@ -100,14 +100,14 @@ export function toHttpError(error: unknown): HttpError {
   return new HttpError(500, 'INTERNAL', "internal server error; see the node's log");
 }
 
-/** `{code, message, outcome?, retryAfterMs?, reason?, issues?}`. */
+/** `{code, message, outcome?, retryAfterMs?, reason?}`, and the details of a rejection. */
 export function errorBody({
   code,
   message,
   outcome,
   retryAfterMs,
   reason,
-  issues,
+  details,
 }: HttpError): Record<string, unknown> {
   return {
     code,
@@ -115,7 +115,7 @@ export function errorBody({
     ...(outcome === 'none' ? {} : { outcome }),
     ...(retryAfterMs === null ? {} : { retryAfterMs }),
     ...(reason === null ? {} : { reason }),
-    ...(issues === undefined ? {} : { issues }),
+    ...details,
   };
 }
 

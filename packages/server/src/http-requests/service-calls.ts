@@ -3,7 +3,13 @@
  * and map a failure to an HTTP status. The routes for callers and the admin routes share them.
  */
 import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
-import { type DefinedCall, GuardedQuery, type QueryHooks, ServiceReason } from '@smalti/core-internal';
+import {
+  type DefinedCall,
+  GuardedQuery,
+  pickRejectionDetails,
+  type QueryHooks,
+  ServiceReason,
+} from '@smalti/core-internal';
 import { findLeaf, orderedInputCodec, parseExactJson } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
@@ -149,5 +155,5 @@ export function withReason(error: SmaltiError): Error {
     return new HttpError(500, code, message, outcome, null, details.reason);
   if (code !== 'REJECTED' || !(cause instanceof RejectCommand)) return error;
   const status = STATUS_BY_REASON.get(cause.reason) ?? 422;
-  return new HttpError(status, code, message, outcome, null, cause.reason, details.issues);
+  return new HttpError(status, code, message, outcome, null, cause.reason, pickRejectionDetails(details));
 }

@@ -10,7 +10,7 @@ import {
   type ServiceHooks,
   ServiceReason,
   serviceOf,
-  splitIssues,
+  splitDetails,
 } from '@smalti/core-internal';
 import type {
   CallsOf,
@@ -196,7 +196,7 @@ export class TestService<Commands, Queries> {
     } catch (cause) {
       if (!(cause instanceof RejectCommand)) throw cause;
       if (cause.reason === ServiceReason.timeLimit) this.#gapsMs += GAP_MS;
-      const facts = splitIssues(cause);
+      const facts = splitDetails(cause);
       throw new SmaltiError('REJECTED', facts.cause.message, { outcome: 'not-applied', ...facts });
     }
   }
