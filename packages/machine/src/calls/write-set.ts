@@ -66,12 +66,12 @@ export class WriteSet extends HandlerScope {
 
   /** Encodes the input of a task, which its row holds as bytes. */
   encodeInput(value: unknown): Uint8Array {
-    return (this.isActivated ? orderedInputCodec : inputCodec).encode(value);
+    return /* mark: task-input-order */ (this.isActivated ? orderedInputCodec : inputCodec).encode(value);
   }
 
   override encode(value: unknown, map: string, key: string): string {
     try {
-      return encodeStored(value, this.isActivated);
+      return encodeStored(value, /* mark: row-order */ this.isActivated);
     } catch (thrown) {
       // A getter in the value may throw anything.
       if (!(thrown instanceof TypeError && thrown.message.startsWith('cannot encode'))) throw thrown;

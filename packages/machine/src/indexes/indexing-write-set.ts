@@ -126,7 +126,7 @@ export class IndexingWriteSet extends WriteSet implements IndexAccess {
     const before = previous === undefined ? undefined : encodeParts(previous, parsedFields);
     const after = value === undefined ? undefined : encodeParts(value, parsedFields);
     // All values without an order have the same part, so equal parts do not excuse a write from this check.
-    if (index.isUnique && value !== undefined) {
+    if (/* mark: checks-comparable */ index.isUnique && value !== undefined) {
       const rejection = incomparableRejection(index, this.replica.declared, previous, value);
       if (rejection !== null) this.rejectWith(rejection);
     }

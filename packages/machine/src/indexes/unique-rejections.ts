@@ -27,8 +27,9 @@ export function duplicateRejection(
   const keys = rowKeys.map((key) => JSON.stringify(decodeText(key).slice(0, MAX_LOGGED_KEY_LENGTH)));
   const same = `the same ${fields.join(' and ')}`;
   const text = `the rows ${keys.join(' and ')} of ${map} would have ${same}${adviseOnUndeclared(index, declared)}`;
-  return new OwnRejection('duplicate', `another row of ${map} has ${same}`, {
-    duplicate: isActivated ? { map, index: name, fields } : undefined,
+  const message = `another row of ${map} has ${same}`;
+  return new OwnRejection('duplicate', /* mark: duplicate-message */ message, {
+    duplicate: /* mark: duplicate-details */ isActivated ? { map, index: name, fields } : undefined,
     note: { subject: identity, text },
   });
 }

@@ -249,7 +249,7 @@ export class CommandRunner implements Batch<Uint8Array> {
       addIndexes(state, scope.replica.declared, scope, new CallCursors(scope, call));
     const ofCall = this.#createContext(call, scope, context);
     const given = scheduledAt === undefined ? ofCall : { ...ofCall, scheduledAt };
-    const keepsOrder = scope.isActivated;
+    const keepsOrder = /* mark: result-order */ scope.isActivated;
     const result = encodeResult(handler(state, input, given), keepsOrder, this.#resultWriter);
     if (/* mark: round-rejection */ scope.rejection !== null) throw scope.rejection;
     if (scope.isTorn) throw new RangeError('a write to a map failed, and the handler caught the exception');

@@ -440,7 +440,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     }
     this.#beforeWrite(null, context.at.term);
     const result = super.apply(command, context);
-    return toMachineResult(result);
+    return /* mark: sorts-replicated-result */ toMachineResult(result);
   }
 
   /** Returns the encoded result. It is never stored, so it keeps its order even before the activation. */

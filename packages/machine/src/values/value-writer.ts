@@ -83,7 +83,7 @@ export class ValueWriter {
       if (prototype !== Object.prototype && prototype !== null && Object.getPrototypeOf(prototype) !== null)
         throw unsupportedTypeError(prototype.constructor.name || type.slice('[object '.length, -1));
       const keys = Object.keys(value);
-      if (!this.#keepsOrder || isListingOfSortedKeys(keys)) sortKeys(keys);
+      if (!this.#keepsOrder || /* mark: sorts-index-keys */ isListingOfSortedKeys(keys)) sortKeys(keys);
       this.#tag(Tag.object).#varint(keys.length);
       for (const key of keys) {
         this.#text(key);

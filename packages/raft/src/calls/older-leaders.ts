@@ -16,7 +16,8 @@ export function adaptForOlderLeaders(
   sortInput: InputSorter | undefined,
 ): AdaptEnvelopes {
   return (leader, envelopes) => {
-    if (sortInput === undefined || (bonds.get(leader)?.protocol ?? 0) >= NEWEST_ACTIVATION) return envelopes;
+    const protocol = /* mark: leader-protocol */ bonds.get(leader)?.protocol ?? 0;
+    if (sortInput === undefined || protocol >= NEWEST_ACTIVATION) return envelopes;
     return envelopes.map((bytes) => {
       const envelope = decodeEnvelope(bytes);
       return 'command' in envelope

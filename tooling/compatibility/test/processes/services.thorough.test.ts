@@ -1,3 +1,4 @@
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort, PROGRAM, until } from '@smalti/integration-tests/processes';
 import { describe, expect, it } from 'vitest';
@@ -12,10 +13,12 @@ import {
   RELEASES,
   recordedFile,
   recordedJson,
+  releasedPackage,
   scratchFolder,
   unpack,
 } from '../../src/released.ts';
 import { run } from '../../src/surface/run.ts';
+import type { Api as ValuesApi } from '../../src/values-program.ts';
 
 const CONFIG = recordedFile(findRelease('0.6.0'), 'library/service.ts');
 
@@ -162,4 +165,77 @@ it(`a node of ${LAST_RELEASE.version} and today's keep each other's indexes, cur
   expect(await readAfter('password')).toMatchObject({ keys: ['old/3', 'old/2'] });
   expect(await walk()).toMatch(/^[\w-]{108}$/);
   await first.node.call('runExports');
+});
+
+it(`nodes and clients of ${LAST_RELEASE.version} meet only sorted keys, through an upgrade and a rollback`, async () => {
+  using scratch = scratchFolder();
+  await using processes = new AsyncDisposableStack();
+  const today = join(import.meta.dirname, '../../src/values-program.ts');
+  const old = join(releasedPackage(LAST_RELEASE, scratch.path), 'program.ts');
+  cpSync(today, old);
+  const [own, sorted] = ['{"9":1,"10":1,"b":1,"a":1}', '{"9":1,"10":1,"a":1,"b":1}'];
+  const launch = (path: string) => processes.use(new LibraryProcess<ValuesApi>({ path }));
+  const [oldClient, newClient] = [launch(old), launch(today)];
+  const ports = {
+    a: [await freeAddress(), await freeAddress()],
+    b: [await freeAddress(), await freeAddress()],
+  } as const;
+  const start = async (id: 'a' | 'b', path: string) => {
+    const [[listen, http], node] = [ports[id], launch(path)];
+    const peers = [ports.a[0], ports.b[0]];
+    await node.call('open', { listen, http, peers, key: 'k'.repeat(32), data: join(scratch.path, id) });
+    return node;
+  };
+  let [a, b] = await Promise.all([start('a', old), start('b', old)]);
+  await a.call('signUp', 'member', 'ada');
+  const message = 'another row of users has the same email';
+  let count = 0;
+
+  /** Each node leads in turn, while both members and both clients call through each node. */
+  const checkSorted = async (): Promise<void> => {
+    for (const [leader, http] of [
+      [a, ports.b[1]],
+      [b, ports.a[1]],
+    ] as const) {
+      await until('the node leads', () => leader.call('lead'), WAIT_TIMEOUT_MS);
+      for (const client of [oldClient, newClient]) await client.call('connect', http);
+      for (const [caller, side] of [
+        [a, 'member'],
+        [b, 'member'],
+        [oldClient, 'client'],
+        [newClient, 'client'],
+      ] as const) {
+        const results = await caller.call('put', side, `row ${count++}`, own);
+        expect(results).toEqual(Array(3).fill(expect.stringContaining(sorted)));
+        expect(await caller.call('signUp', side, 'eve')).toEqual({ message });
+      }
+      await leader.call('checkpoint');
+    }
+  };
+
+  await b.kill();
+  b = await start('b', today);
+  await checkSorted();
+  await b.call('plan', 'task', own);
+
+  await b.kill();
+  b = await start('b', old);
+  await b.call('runNow', 'task');
+  await expect.poll(() => b.call('get', 'task'), { timeout: WAIT_TIMEOUT_MS }).toBe(sorted);
+
+  await b.kill();
+  b = await start('b', today);
+  await a.kill();
+  a = await start('a', today);
+  await until('the activation', async () => (await a.call('activation')) > 0, WAIT_TIMEOUT_MS);
+  await b.kill();
+  b = await start('b', today);
+  const ordered = Array(3).fill(`{"z":1,"value":${own}}`);
+  expect(await b.call('put', 'member', 'first call', own)).toEqual(ordered);
+  expect(await newClient.call('put', 'client', 'new', own)).toEqual(ordered);
+  expect(await oldClient.call('put', 'client', 'old', own)).toEqual(
+    Array(3).fill(`{"value":${sorted},"z":1}`),
+  );
+  expect(await oldClient.call('signUp', 'client', 'eve')).toEqual({ message, index: 'byEmail' });
+  expect(await a.call('get', 'row 0')).toBe(sorted);
 });

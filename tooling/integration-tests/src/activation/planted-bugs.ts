@@ -4,8 +4,58 @@ import type { ScenarioName } from './scenarios.ts';
 const scenario = (name: ScenarioName) => async (seed: number) =>
   void (await (await import('./scenarios.ts')).SCENARIOS[name](seed));
 
+const values = (switches: boolean) => async (seed: number) =>
+  void (await (await import('./values-scenario.ts')).upgradeValues(seed, switches));
+
 /** Bugs in the activation, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
+  ...bugsFor(values(false), /release 0.8.0 cannot read/, {
+    'rows-are-ordered-early': {
+      what: 'A row keeps the order of its keys before the activation',
+      marks: { 'row-order': 'true' },
+    },
+    'results-are-ordered-early': {
+      what: 'A logged result keeps the order of its keys before the activation',
+      marks: { 'result-order': 'true' },
+    },
+    'task-inputs-are-ordered-early': {
+      what: "A task's input keeps the order of its keys before the activation",
+      marks: { 'task-input-order': 'true' },
+    },
+    'older-leader-gets-unsorted-input': {
+      what: 'A follower forwards unsorted keys to a leader of the older release',
+      marks: { 'leader-protocol': '6' },
+    },
+    'numeric-keys-change-sorted-bytes': {
+      what: 'A replica encodes a sorted result with the keys 9 and 10 as other bytes',
+      marks: { 'sorts-index-keys': 'false' },
+    },
+    'duplicate-has-details-early': {
+      what: 'A duplicate is logged with its details before the activation',
+      marks: { 'duplicate-details': 'true' },
+    },
+    'forwarded-inputs-stay-sorted': {
+      what: 'A follower sorts inputs for an upgraded leader',
+      marks: { 'leader-protocol': '0' },
+      symptom: /has lost the order/,
+    },
+    'changed-bytes-pass-a-unique-index': {
+      what: 'A unique index checks only the writes that change its entry, although all bytes have the same one',
+      marks: { 'checks-comparable': '(index.isUnique && before !== after)' },
+      symptom: /gives a unique index bytes/,
+    },
+    'duplicate-names-its-rows': {
+      what: "A duplicate's message has the keys that only the leader's log may have",
+      marks: { 'duplicate-message': 'text' },
+      symptom: /names a row/,
+    },
+  }),
+  ...bugsFor(values(true), /release 0.8.0 cannot read/, {
+    'replicated-result-keeps-its-order': {
+      what: "A service stores the result of a command of defineMachine in the handler's order",
+      marks: { 'sorts-replicated-result': 'result' },
+    },
+  }),
   ...bugsFor(
     scenario('no replica differs in a rolling upgrade with rollbacks, on replay, or after a recovery'),
     /in the model/,

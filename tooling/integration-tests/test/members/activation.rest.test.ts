@@ -1,6 +1,7 @@
 import { seeds } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { SCENARIOS } from '../../src/activation/scenarios.ts';
+import { upgradeValues } from '../../src/activation/values-scenario.ts';
 
 const SEEDS = seeds([1, 2, 3], 30);
 
@@ -23,6 +24,18 @@ describe('the activation', { timeout: 300_000 }, () => {
       'recovery of a log',
       'rejected mistake',
     ]);
+  });
+
+  it("starts the order of a service's keys, which no older node ever meets", async () => {
+    const seen = new Set<string>();
+    for (const seed of SEEDS) {
+      const cluster = await upgradeValues(seed, seed % 3 === 0).catch((cause) =>
+        expect.fail(`seed ${seed}: ${cause.message}`),
+      );
+      for (const each of cluster.seen) seen.add(each);
+    }
+    const ordered = ['a result', 'a row', "a task's input"].map((each) => `${each} with its own order`);
+    expect([...seen]).toEqual(expect.arrayContaining([...ordered, 'duplicate', 'exception']));
   });
 
   it.each(others)('%s', async (_, scenario) => {
