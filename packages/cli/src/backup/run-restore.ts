@@ -23,7 +23,11 @@ import { STORE_PATHS } from '@smalti/raft/internal';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { NewNode } from '../data-directory/new-node.ts';
-import { type CreatedNode, startInstructions } from '../data-directory/start-instructions.ts';
+import {
+  type CreatedNode,
+  REPEATED_INDEXES_NOTICE,
+  startInstructions,
+} from '../data-directory/start-instructions.ts';
 import { rootOfDump, storeRows } from '../dump/dump-checkpoint.ts';
 import { DumpReader } from '../dump/dump-reader.ts';
 import { indexStampFor } from '../dump/index-stamp.ts';
@@ -350,7 +354,8 @@ function printResult(
       settings.group === undefined && group !== old.group
         ? `the group has a new id. For a program with composeNode, empty the directory and restore with --group ${old.group}\n`
         : '';
-    output.out(made + hint + nextSteps({ ...settings, cluster }) + (tasks === null ? '' : showTasks(tasks)));
+    const steps = nextSteps({ ...settings, cluster }) + (tasks === null ? '' : showTasks(tasks));
+    output.out(made + REPEATED_INDEXES_NOTICE + hint + steps);
   }
 }
 

@@ -28,6 +28,10 @@ export interface CreatedNode {
   readonly fromArchive?: string | undefined;
 }
 
+/** Follows the line that names the last index which a new cluster has from the old one. */
+export const REPEATED_INDEXES_NOTICE =
+  'later log indexes will be used again, so an id that a program has made of an index alone can repeat\n';
+
 /** The client port numbers are lower than the peer port by these offsets, as with `smalti start`. */
 const RESP_PORT_OFFSET = 2_000;
 const HTTP_PORT_OFFSET = 1_000;

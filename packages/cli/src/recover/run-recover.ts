@@ -14,7 +14,7 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromSurvivor, inspectSurvivor, type SurvivingReplica } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
-import { startInstructions } from '../data-directory/start-instructions.ts';
+import { REPEATED_INDEXES_NOTICE, startInstructions } from '../data-directory/start-instructions.ts';
 import { indexStampFor } from '../dump/index-stamp.ts';
 import type { NewNodeLocation, RecoverSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
@@ -165,6 +165,7 @@ function describeNextSteps(
         'revive the old cluster alongside the new one\n';
   return (
     `${made.data}: created ${id} of the new cluster ${made.cluster}, with the log up to entry ${last.index}\n` +
+    REPEATED_INDEXES_NOTICE +
     startInstructions({ ...made, id, network, keyFile, config, machine, usual }) +
     `${directory}: its data is unchanged, but nodes now refuse to start there\n${warning}`
   );

@@ -195,6 +195,7 @@ describe('smalti restore', () => {
     writeFileSync(keyFile, 'the key of the new group\n', { mode: 0o600 });
     const { out } = await restore({ json: false, keyFile });
     const [, command = ''] = /\n {2}smalti (node --id .*)\n/.exec(out) ?? [];
+    expect(out).toContain('later log indexes will be used again');
     expect(command).toContain(`--id n7 --listen 127.0.0.1:9007 --data ${settings.data}`);
     // The printed command is complete, with no missing or unknown flags.
     const run = vi.fn(async (_: NodeSettings) => 0);

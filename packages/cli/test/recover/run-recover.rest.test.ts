@@ -213,8 +213,9 @@ describe('smalti recover', () => {
     await expect(recover({ yes: null, json: false }, 'yes')).rejects.toMatchObject(refused);
     expect(readOldFiles()).toEqual(before);
     expect(readdirSync(dir)).toEqual(['old']);
-    const { code, questions } = await recover({ yes: null, json: false }, ` ${CONFIRMATION}\n`);
+    const { code, questions, out } = await recover({ yes: null, json: false }, ` ${CONFIRMATION}\n`);
     expect(code).toBe(0);
+    expect(out).toContain('later log indexes will be used again');
     expect(questions).toEqual([expect.stringContaining(CONFIRMATION)]);
   });
 
