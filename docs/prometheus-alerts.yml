@@ -148,7 +148,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: >-
-            Tasks of a service have failed. `smalti tasks --state failed` shows their errors. Fix the cause, and run `smalti retry-tasks --name NAME`, or remove them with `smalti cancel-tasks --name NAME --state failed`.
+            Tasks of a service have failed. `smalti tasks --state failed` shows their errors. If their action has `onFailure`, that command may have abandoned the work already, and a retry does not undo it. If the work is still wanted, fix the cause, and run `smalti retry-tasks --name NAME`. Otherwise run `smalti cancel-tasks --name NAME --state failed`.
       # During a rolling deploy, some nodes lack a handler that others have. So all nodes must report such tasks.
       - alert: SmaltiTasksUnhandled
         expr: >-

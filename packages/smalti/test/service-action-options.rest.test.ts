@@ -179,12 +179,6 @@ describe('the failure hook', () => {
 
   it.each([
     ['the last attempt', fail, 2, 'Error: down'],
-    [
-      'an UnrecoverableError',
-      () => Promise.reject(new UnrecoverableError('no such user')),
-      1,
-      'no such user',
-    ],
     ['a timeout', () => new Promise(() => {}), 2, 'time-limit'],
   ])('is called once after %s, and the failed task stays', async (_, run, attempts, text) => {
     const { service } = setUp(run, { onFailure, maxAttempts: 2, timeoutMs: 1 });
@@ -220,9 +214,10 @@ describe('the failure hook', () => {
     await expect(deep({ onFailure })).rejects.toThrow('too deeply nested');
   });
 
-  it('is omitted with a warning for an input that was never checked', async () => {
+  it('is omitted with a warning for an input that was never checked, and the task stays', async () => {
     const repeat = { mail: { schedule: '@every 10s', input: DEEPEST_INPUT } };
-    const { service, warnings } = setUp(fail, { onFailure, maxAttempts: 1 }, repeat);
+    const refuse = () => Promise.reject(new UnrecoverableError('no such user'));
+    const { service, warnings } = setUp(refuse, { onFailure }, repeat);
     await service.advance(10_000);
     expect(await service.scheduled.list({ state: 'failed' })).toHaveLength(1);
     expect(await service.queries.failures()).toEqual([]);

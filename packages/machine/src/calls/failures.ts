@@ -238,6 +238,7 @@ export class FaultLog {
   reportFailedTask(
     { key, name, attempts }: Pick<ScheduledTask, 'key' | 'name' | 'attempts'>,
     { reason, message }: Failure,
+    advice: string,
   ): void {
     const now = this.#host.clock.now();
     let recent = this.#taskWarnings.get(name);
@@ -249,11 +250,11 @@ export class FaultLog {
     if (recent.count > MAX_TASK_WARNINGS) return;
     const omission =
       recent.count === MAX_TASK_WARNINGS
-        ? '. Further ones in this minute are not logged: smalti tasks --state failed lists all'
+        ? '. Further ones in this minute are not logged: smalti tasks --state failed lists the tasks that stay'
         : '';
     this.#log(
       'warn',
-      `a task of ${name} has failed, and gets no further attempt: fix the cause, and then use smalti retry-tasks --name ${name} or scheduled.retry(key)${omission}`,
+      `a task of ${name} has failed, and gets no further attempt: ${advice}${omission}`,
       // A command's first attempt needs no claim, so its reference may count none.
       { task: key, handler: name, attempts: Math.max(1, attempts), reason, detail: message },
     );

@@ -57,7 +57,8 @@ export interface ServiceContext extends QueryContext, CommandContext {
   id(): string;
   /**
    * Schedules a command or an action for the group time `time + delayMs`, and replaces any task with this
-   * key. The task commits with the handler's writes.
+   * key. The task commits with the handler's writes. If the leader is running an attempt under this key, the
+   * new task waits until that attempt ends or times out.
    *
    * A scheduled command takes effect exactly once and never early, with a null `caller`. If it rejects,
    * throws or fails its schema, it stays as a failed task. Tasks can overtake each other. The reference lists
@@ -127,6 +128,16 @@ export interface ServiceActionContext<
   readonly commands: { readonly [Name in keyof CommandSchemas]: ActionCall<CommandSchemas[Name]> };
   /** Each function runs its query. The read is linearizable. */
   readonly queries: { readonly [Name in keyof QuerySchemas]: ActionCall<QuerySchemas[Name]> };
+  /**
+   * Makes the task run again `delayMs` after this attempt has ended, without counting the attempt. Use it to
+   * honour `Retry-After`. It takes effect whether the action then returns, throws or times out. The reference
+   * has [the details](docs/reference/services.md#giving-a-task-back).
+   *
+   * @param delayMs a delay below 100 counts as 100.
+   * @throws TypeError if the delay is not a number.
+   * @throws RangeError if the delay is NaN, infinite or a timestamp.
+   */
+  giveBack(delayMs: number): void;
 }
 
 /** Declares when a command or an action repeats, in {@link ServiceDeclaration.repeat}. */
@@ -194,7 +205,10 @@ interface ActionOptions<Context, CommandNames> {
   /**
    * The name of an internal command that receives a {@link TaskFailure} when a task has failed for good:
    * after its last attempt, or after an `UnrecoverableError`. The command takes effect exactly once for each
-   * such failure, and the failed task stays. A cancellation does not call it.
+   * such failure. A cancellation does not call it.
+   *
+   * After an `UnrecoverableError`, the task is deleted, so that no retry repeats it. After its last attempt,
+   * the task stays, and an operator can retry it although this command has run.
    */
   readonly onFailure?: CommandNames & string;
 }

@@ -10,6 +10,7 @@ import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { inputCodec, orderedInputCodec } from '../values/value-codec.ts';
 import { ActionCalls } from './action-calls.ts';
 import { scheduledAtOf } from './repetitions.ts';
+import { endOfDelay } from './task-delays.ts';
 import type { Task } from './tasks.ts';
 
 /**
@@ -23,6 +24,8 @@ const ACTION_START_MS = 5000;
 const LONG_START_LIMITS = 4;
 /** The long starts of an action are forgotten after this time without another one. */
 const LONG_START_MEMORY_MS = 600_000;
+/** Without a minimum, an action that always gives its task back would fill the log, and stop virtual time. */
+const MIN_GIVE_BACK_MS = 100;
 
 interface AttemptDeps {
   readonly table: HandlerTable;
@@ -32,7 +35,14 @@ interface AttemptDeps {
 
 interface AttemptFailure extends Failure {
   /** True if the action has asked for no further attempt. */
-  readonly isFinal?: boolean;
+  readonly isUnrecoverable?: boolean;
+}
+
+interface AttemptOutcome {
+  /** Null if the action has returned. */
+  readonly failure: AttemptFailure | null;
+  /** The delay of the action's last call of `giveBack`, or null if it has made none. */
+  readonly giveBackMs: number | null;
 }
 
 interface LongStarts {
@@ -43,12 +53,12 @@ interface LongStarts {
 /** Sums the recent long starts of each action. The key is the watchdog, of which a process has one. */
 const longStarts = new WeakMap<object, Map<string, LongStarts>>();
 
-/** Resolves with null for a success, and rejects when the leadership ends. */
-export function runAttempt(
+/** Resolves once the attempt and its calls have ended, and rejects when the leadership ends. */
+export async function runAttempt(
   { table, runs, leadership }: AttemptDeps,
   task: Task,
   { run, timeoutMs }: Action,
-): Promise<AttemptFailure | null> {
+): Promise<AttemptOutcome> {
   const { key, id, name, input, attempts: attempt } = task;
   const { clock } = runs.host;
   const controller = new AbortController();
@@ -57,9 +67,21 @@ export function runAttempt(
     const failure = toFailure(`the action ${name} did not await its call of ${called}, which`, error);
     runs.faults.report(name, { frames: '', ...failure }, key);
   });
+  let giveBackMs: number | null = null;
+  let hasEnded = false;
+  const giveBack = (delayMs: number): void => {
+    // A late call may come from a callback, in which an exception would end the process.
+    if (hasEnded || signal.aborted) {
+      const text = `the action ${name} has called giveBack after its attempt had ended, which has no effect: call it before the action returns or its signal aborts`;
+      runs.warn(`giveBack of ${name}`, text);
+      return;
+    }
+    endOfDelay(`give back a task of ${name}`, leadership.time(), delayMs);
+    giveBackMs = Math.max(MIN_GIVE_BACK_MS, delayMs);
+  };
   let timer: Timer;
   let unlisten: () => void;
-  return new Promise<AttemptFailure | null>((resolve, reject) => {
+  const failure = await new Promise<AttemptFailure | null>((resolve, reject) => {
     const timeOut = (detail: string): void => {
       const message = `the action ${name} timed out after ${detail}`;
       resolve({ reason: ServiceReason.timeLimit, message });
@@ -79,20 +101,26 @@ export function runAttempt(
           attempt,
           scheduledAt: scheduledAtOf(task),
           signal,
+          giveBack,
           ...calls.functions,
         });
         resolve(null);
       } catch (thrown) {
-        resolve({ ...toFailure(`the action ${name}`, thrown), isFinal: isUnrecoverableError(thrown) });
+        resolve({
+          ...toFailure(`the action ${name}`, thrown),
+          isUnrecoverable: isUnrecoverableError(thrown),
+        });
       }
     };
     const call = serviceCall(name, inputCodec.encode([id, attempt]), 0, '');
     runStart(runs, call, start, timeOut);
   }).finally(() => {
+    hasEnded = true;
     timer.cancel();
     unlisten();
     return calls.end();
   });
+  return { failure, giveBackMs };
 }
 
 /**

@@ -19,19 +19,36 @@ export function reserveHook(scope: WriteSet, task: Task, command: string, contex
   );
 }
 
-/** Schedules the hook of a task that has just failed for good. It only warns if the hook does not fit. */
-export function scheduleHook(scope: WriteSet, failed: Task, command: string, context: ApplyContext): void {
+/**
+ * Schedules the hook of a task that has just failed for good. If the hook does not fit, it warns and returns
+ * false.
+ */
+export function scheduleHook(scope: WriteSet, failed: Task, command: string, context: ApplyContext): boolean {
   let hook: Task | null = null;
   try {
     hook = hookTaskOf(scope, failed, command, context);
   } catch {
     // The task is an occurrence, or was scheduled before its action had a hook.
   }
-  if (hook !== null && maxFailureBytes(failed, hook) <= scope.maxBytes) new Tasks(scope).set(hook);
-  else {
+  if (hook === null || maxFailureBytes(failed, hook) > scope.maxBytes) {
     const text = `the task ${JSON.stringify(failed.key)} of ${failed.name} has failed without a call of ${command}, because its input is too large or too deeply nested for onFailure: smalti tasks --state failed lists it`;
     scope.warn(`onFailure of ${failed.name}`, text);
+    return false;
   }
+  new Tasks(scope).set(hook);
+  return true;
+}
+
+/**
+ * Returns what an operator should do about a task of `name` that has failed for good.
+ * @param hook the command that was scheduled for this failure, or null.
+ */
+export function adviseOnFailure(name: string, hook: string | null, isUnrecoverable: boolean): string {
+  const retry = `fix the cause, and then use smalti retry-tasks --name ${name} or scheduled.retry(key)`;
+  if (hook === null) return retry;
+  return isUnrecoverable
+    ? `its onFailure command ${hook} takes over, and the task is deleted`
+    : `its onFailure command ${hook} runs now, and a retry does not undo that command. If the work is still wanted afterwards, ${retry}`;
 }
 
 /** The key has the entry's index and time, so it is unique to this failure. */

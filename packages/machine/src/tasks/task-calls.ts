@@ -1,7 +1,6 @@
 // This file implements the operations on scheduled tasks: `schedule` and `cancel` for handlers, the
 // `scheduled` methods for members, and the built-in calls that those methods and the task runner send. Every
 // change runs on the leader as part of a command, and is logged like the writes of a handler.
-import { isTimestamp } from '@smalti/collections/internal';
 import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
 import { checkOptions, type TaskFilter } from '@smalti/core-internal';
 import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';
@@ -22,6 +21,7 @@ import { inputCodec } from '../values/value-codec.ts';
 import { reserveHook, scheduleHook } from './failure-hooks.ts';
 import type { RateLimiter, Slot } from './rate-limits.ts';
 import { type Repetitions, repetitionName, type ServiceTable } from './repetitions.ts';
+import { endOfDelay } from './task-delays.ts';
 import { MAX_ERROR_LENGTH, maxUpdateBytes, newTask, type Task, type TaskRef, Tasks } from './tasks.ts';
 
 /** A command fails once this many leaders have stopped during its claim. */
@@ -61,10 +61,15 @@ export interface TaskInputs {
    * returns a slot whose deadline is `graceMs` away.
    */
   '@claim': [task: TaskRef, leaseMs: number, graceMs?: number | undefined];
-  /** Ends an attempt. A failure without a backoff is final. */
-  '@done': [task: TaskRef, failure: Failure | null, backoffMs: number | null];
+  /**
+   * Ends an attempt. A failure without a backoff is final. The call returns the name of the failure hook if
+   * it has scheduled that hook, which then takes the place of an unrecoverable task.
+   */
+  '@done': [task: TaskRef, failure: Failure | null, backoffMs: number | null, isUnrecoverable?: boolean];
   /** Postpones a task that could not run, and refunds its claim. */
   '@defer': [task: TaskRef, delayMs?: number];
+  /** Ends an attempt that has called `giveBack`, and refunds it. */
+  '@give-back': [task: TaskRef, delayMs: number];
   '@retry': [key: string];
   /** Plans a repetition, and returns warnings. */
   '@plan': [name: string];
@@ -101,9 +106,10 @@ export function updateTask(
   scope: WriteSet,
   call: TaskCall,
   context: ApplyContext,
-): boolean | Slot {
+): boolean | string | Slot {
   const [tasks, { time }] = [new Tasks(scope), context];
-  const after = (ms: number | null) => (ms === null ? null : Math.ceil(time + ms));
+  const after = (ms: number | null) =>
+    ms === null ? null : Math.min(Math.ceil(time + ms), Number.MAX_SAFE_INTEGER);
   if (call[0] === '@retry') return retryTask(tasks, call[1], time);
   const task = tasks.find(call[1] as TaskRef);
   if (task === undefined) return false;
@@ -122,17 +128,30 @@ export function updateTask(
         Math.max(0, tasks.openClaims(task) - 1),
       );
       return true;
+    case '@give-back':
+      // The attempt has a result, so the earlier lost attempts no longer make the task a suspect.
+      tasks.set({
+        ...task,
+        attempts: /* mark: given-back-attempts */ attempts - 1,
+        nextAt: after(/* mark: give-back-delay */ call[2]),
+      });
+      return true;
     case '@done': {
-      const [, , failure, backoffMs] = call;
+      const [, , failure, backoffMs, isUnrecoverable = false] = call;
       if (/* mark: attempt-failure */ failure === null) return tasks.delete(task.key);
       const { reason, message } = failure;
       const error = (reason === message ? reason : `${reason}: ${message}`).slice(0, MAX_ERROR_LENGTH);
       const updated = { ...task, attempts: Math.max(1, attempts), nextAt: after(backoffMs), error };
-      tasks.set(updated);
       const hook = table.actions.get(task.name)?.onFailure ?? null;
-      if (hook !== null && /* mark: hook-is-final */ backoffMs === null)
+      const hasHook =
+        hook !== null &&
+        /* mark: hook-is-final */ backoffMs === null &&
         scheduleHook(scope, updated, hook, context);
-      return true;
+      // If the task stayed until its hook had run, an operator could retry both while the hook waits or
+      // fails.
+      if (hasHook && /* mark: hook-takes-over */ isUnrecoverable) tasks.delete(task.key);
+      else tasks.set(updated);
+      return hasHook ? hook : true;
     }
     default:
       return false;
@@ -217,19 +236,7 @@ export function taskFunctions(
         );
       if (!commands.has(name) && !actions.has(name))
         throw new TypeError(`cannot schedule ${String(name)}: declare a command or an action with this name`);
-      if (typeof delayMs !== 'number')
-        throw new TypeError(
-          `cannot schedule ${name} with the delay ${String(delayMs)}, whose type is ${typeof delayMs}: pass a number of milliseconds, such as 5_000 for five seconds`,
-        );
-      const dueAt = Math.ceil(context.time) + Math.ceil(Math.max(0, delayMs));
-      if (!Number.isSafeInteger(dueAt))
-        throw new RangeError(
-          `cannot schedule ${name} with the delay ${delayMs}: pass a number of milliseconds that keeps the due time below 2 ** 53`,
-        );
-      if (isTimestamp(delayMs))
-        throw new RangeError(
-          `cannot schedule ${name} with the delay ${delayMs} ms, which is the timestamp of ${new Date(delayMs).toISOString()}: subtract the context's time`,
-        );
+      const dueAt = endOfDelay(`schedule ${name}`, context.time, delayMs);
       const input = scope.encodeInput(value);
       const schema = commands.get(name)?.schema;
       const parsed = schema && parseInput({ kind: 'command', name, schema }, input, false);

@@ -10,6 +10,7 @@ import type { Action } from '../declaration/action-options.ts';
 import type { HandlerScope } from '../maps/machine-map.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { runAttempt } from './action-attempt.ts';
+import { adviseOnFailure } from './failure-hooks.ts';
 import { type RateLimiter, RatePacer, type StartPermit } from './rate-limits.ts';
 import { Repetitions, type ServiceTable } from './repetitions.ts';
 import { COMMAND_LIMITS, DEFERRAL_MS, encodeTaskCall, FIRING_CALLER, type TaskCall } from './task-calls.ts';
@@ -73,7 +74,10 @@ export class TaskRunner {
   /** The group time at which those ids are dropped, unless another task times out for that reason first. */
   #timedOutUntil = 0;
   #wasHeld = false;
-  /** The tasks of the actions in flight, by their ids. */
+  /**
+   * The tasks of the actions in flight, by their keys. A task that has replaced one of them waits, so that
+   * the older attempt cannot finish last.
+   */
   readonly #running = new Map<string, TaskRef>();
   /** The number of those tasks, by the names of their actions. */
   readonly #runningCounts = new Map<string, number>();
@@ -229,7 +233,7 @@ export class TaskRunner {
           const at = Math.max(/* mark: next-attempt */ task.nextAt, earliest, opensAt);
           if (at > now) nextAt = Math.min(nextAt, at);
           if (at > now || due.length === limit) break;
-          if (this.#running.has(task.id)) continue;
+          if (/* mark: key-is-running */ this.#running.has(task.key)) continue;
           if (this.#isSuspectAction(task)) suspects.push(task);
           else if (this.#admitToChain(task)) due.push(task);
           else isChainHeld = true;
@@ -282,11 +286,11 @@ export class TaskRunner {
     const count = (change: number) =>
       this.#runningCounts.set(task.name, (this.#runningCounts.get(task.name) ?? 0) + change);
     const end = (): void => {
-      this.#running.delete(task.id);
+      this.#running.delete(task.key);
       count(-1);
       if (this.#suspectId === task.id) this.#suspectId = null;
     };
-    this.#running.set(task.id, task);
+    this.#running.set(task.key, task);
     count(1);
     this.#track(() => this.#attempt(task, this.#table.actions.get(task.name) as Action).finally(end));
   }
@@ -405,8 +409,11 @@ export class TaskRunner {
   }
 
   /** Records the final failure of a task, unless the task was cancelled or replaced meanwhile. */
-  async #giveUp(task: TaskRef, failure: Failure): Promise<void> {
-    if (await this.#send('@done', task, failure, null)) this.#runs.faults.reportFailedTask(task, failure);
+  async #giveUp(task: TaskRef, failure: Failure, isUnrecoverable = false): Promise<void> {
+    const result = await this.#execute('@done', task, failure, null, isUnrecoverable);
+    if (result === false) return;
+    const hook = typeof result === 'string' ? result : null;
+    this.#runs.faults.reportFailedTask(task, failure, adviseOnFailure(task.name, hook, isUnrecoverable));
   }
 
   /** Returns null if no attempt may start. */
@@ -463,12 +470,15 @@ export class TaskRunner {
         claimed,
         permit === null ? DEFERRAL_MS : due.nextAt - leadership.time(),
       ));
-    const failure = await outcome;
+    const { failure, giveBackMs } = await outcome;
+    if (failure !== null) runs.faults.report(task.name, { frames: '', ...failure }, task.key);
+    if (/* mark: is-given-back */ giveBackMs !== null)
+      return void (await this.#send('@give-back', claimed, giveBackMs));
     if (failure === null) return void (await this.#send('@done', claimed, null, null));
-    runs.faults.report(task.name, { frames: '', ...failure }, task.key);
     const backoffMs = /* mark: action-backoff */ this.#backoffMs(action, due.attempts);
-    const { reason, message, isFinal } = failure;
-    if (isFinal || task.attempts >= action.maxAttempts) await this.#giveUp(claimed, { reason, message });
+    const { reason, message, isUnrecoverable } = failure;
+    if (isUnrecoverable || task.attempts >= action.maxAttempts)
+      await this.#giveUp(claimed, { reason, message }, isUnrecoverable);
     else await this.#send('@done', claimed, { reason, message }, backoffMs);
   }
 
@@ -501,7 +511,7 @@ export class TaskRunner {
     // After a claim, a call that a full queue refuses would use up the attempt. Others wait for the next
     // poll.
     const followsClaim =
-      call[0] === '@done' || call[0] === '@defer' || (call[0] === '@fire' && call[1].attempts > 0);
+      ['@done', '@defer', '@give-back'].includes(call[0]) || (call[0] === '@fire' && call[1].attempts > 0);
     for (;;) {
       try {
         return (await this.#leadership.execute(encodeTaskCall(...call), session)).result;

@@ -405,7 +405,18 @@ export const PROMISES = {
     subject: 'Services',
     text: 'A scheduled action runs at least once and never early, unless it is cancelled or replaced. It is repeated with backoff, under the same `id`, until it succeeds.',
     conditions:
-      'Attempts can overlap. After `maxAttempts` attempts, including those lost with a leader, the task does not run again until `scheduled.retry` is called.',
+      'After `maxAttempts` attempts, including those lost with a leader, the task does not run again until `scheduled.retry` is called.',
+  },
+  'one-attempt-for-each-key': {
+    subject: 'Services',
+    text: 'A leader runs at most one attempt for each task key at a time, also after the task was replaced or cancelled.',
+    conditions:
+      'An attempt stops counting when its signal aborts. Attempts of different leaders can overlap, and so can the occurrences of a repeating task, whose keys differ.',
+  },
+  'actions-give-back': {
+    subject: 'Services',
+    text: 'After `giveBack`, a task stays pending, has used no attempt, and waits for the delay.',
+    conditions: 'The leader must record the result before it stops. `runNow` ends the wait.',
   },
   'actions-call': {
     subject: 'Services',
@@ -421,9 +432,15 @@ export const PROMISES = {
   },
   'failures-are-reported': {
     subject: 'Services',
-    text: "An action's `onFailure` command takes effect exactly once for each final failure, including a timeout, a lost last attempt and an `UnrecoverableError`. A cancellation never calls it.",
+    text: "An action's `onFailure` command takes effect exactly once for each final failure, including a timeout, a lost last attempt and an `UnrecoverableError`. A cancellation never calls it. After an `UnrecoverableError`, the task is deleted, and after any other final failure it stays.",
     conditions:
       "The leader's code must declare `onFailure`. The command runs as a task, which can fail or be cancelled. An occurrence, or a task from before that declaration, fails without the command if its input is too large or too deeply nested.",
+  },
+  'ids-are-unique': {
+    subject: 'Services',
+    text: 'The results of `id()` in committed commands are distinct, and ascend in the order of the log.',
+    conditions:
+      'After a restore, new ids can sort before lost ones if group time was ahead of the clocks. Six random characters then keep them distinct.',
   },
   'repeating-tasks-recur': {
     subject: 'Services',

@@ -1,0 +1,25 @@
+// This file checks the delays that handlers and actions give to tasks.
+import { isTimestamp } from '@smalti/collections/internal';
+
+/**
+ * Returns the group time at which a delay ends. A negative delay counts as 0.
+ * @param call names the call in messages, such as `schedule mail`.
+ * @throws TypeError if the delay is not a number.
+ * @throws RangeError if the delay is a timestamp, or its end cannot be stored.
+ */
+export function endOfDelay(call: string, time: number, delayMs: number): number {
+  if (typeof delayMs !== 'number')
+    throw new TypeError(
+      `cannot ${call} with the delay ${String(delayMs)}, whose type is ${typeof delayMs}: pass a number of milliseconds, such as 5_000 for five seconds`,
+    );
+  const end = Math.ceil(time) + Math.ceil(Math.max(0, delayMs));
+  if (!Number.isSafeInteger(end))
+    throw new RangeError(
+      `cannot ${call} with the delay ${delayMs}: pass a number of milliseconds that keeps the due time below 2 ** 53`,
+    );
+  if (isTimestamp(delayMs))
+    throw new RangeError(
+      `cannot ${call} with the delay ${delayMs} ms, which is the timestamp of ${new Date(delayMs).toISOString()}: subtract the current time`,
+    );
+  return end;
+}
