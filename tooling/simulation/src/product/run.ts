@@ -88,8 +88,7 @@ async function runClusters(world: World): Promise<void> {
   const second = new Cluster(world, 'r', workloads);
   for (const id of ids) second.addNode(`r${id}`, second.nodes.length === 0 ? [`r${id}`] : []);
   if (first.deployment !== null) second.deployment?.ledger.restore(first.deployment.ledger, point.index);
-  if (first.deployment?.mails)
-    second.deployment?.mails?.failures.restore(first.deployment.mails.failures, point.index);
+  if (first.deployment?.mails) second.deployment?.mails?.log.restore(first.deployment.mails.log, point.index);
   await restoreIndexes(first, second, point, await restore(world, point, second.nodes[0] as TestNode));
   await runCluster(second);
   checkReplay(first, second, point);

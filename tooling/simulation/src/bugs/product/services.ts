@@ -205,6 +205,52 @@ export const SERVICE_BUGS: readonly Bug[] = [
       marks: { 'hook-key': '0' },
       symptom: /^failures-are-reported.*never received/,
     },
+    'handled-failure-stays': {
+      what: 'A task stays after its hook has taken over an UnrecoverableError, so a retry repeats it',
+      marks: { 'hook-takes-over': 'false' },
+      symptom: /^failures-are-reported.*stays failed/,
+    },
+    'exhausted-task-is-deleted': {
+      what: 'A task that has used up its attempts is deleted, so nobody can retry it after an outage',
+      marks: { 'hook-takes-over': 'true' },
+      symptom: /^failures-are-reported.*is deleted/,
+    },
+  }),
+  ...bugsFor(withMails, /^one-attempt-for-each-key/, {
+    'replacement-runs-at-once': {
+      what: 'A task starts beside the attempt of the task that it has replaced',
+      seed: 7,
+      marks: { 'key-is-running': '(this.#running.get(task.key)?.id === task.id)' },
+    },
+  }),
+  ...bugsFor(withMails, /^actions-give-back.*has a result/, {
+    'give-back-succeeds': {
+      what: 'An attempt that gives its task back counts as a success',
+      seed: 2,
+      marks: { 'is-given-back': 'null' },
+    },
+    'give-back-uses-attempt': {
+      what: 'An attempt that gives its task back is counted',
+      seed: 2,
+      marks: { 'given-back-attempts': '(attempts + 1)' },
+      symptom: /^actions-give-back.*has used/,
+    },
+    'give-back-ignores-delay': {
+      what: 'A task that is given back is due at once',
+      seed: 2,
+      marks: { 'give-back-delay': '0' },
+      symptom: /^actions-give-back.*waits only/,
+    },
+  }),
+  ...bugsFor(withMails, /^ids-are-unique/, {
+    'ids-lack-a-count': {
+      what: 'The ids of one command differ only by chance',
+      marks: { 'id-count': '0' },
+    },
+    'ids-lack-padding': {
+      what: 'An id sorts before an earlier one whose count has fewer digits',
+      marks: { 'id-width': '0' },
+    },
   }),
   ...bugsFor(withService(['compaction'], {}), /^live-queries-follow.*misses a change/, {
     'misses-are-not-recorded': {

@@ -22,7 +22,8 @@ import {
 } from './definition.ts';
 import { IndexedReplicas, type Replica } from './indexes/indexed-replicas.ts';
 import { Ledger, type LoggedCommand } from './ledger.ts';
-import { Failures } from './mails/failures.ts';
+import { GiveBacks } from './mails/give-backs.ts';
+import { MailLog } from './mails/mail-log.ts';
 import { Provider } from './mails/provider.ts';
 import { type LimitedCall, SimulatedWatchdog } from './watchdog.ts';
 
@@ -38,7 +39,7 @@ export class Deployment {
   /** Null unless the service has the action `mail`. `onClaim` is called when a leader logs a claim of it. */
   readonly mails: {
     readonly provider: Provider;
-    readonly failures: Failures;
+    readonly log: MailLog;
     onClaim: ((node: TestNode, attempt: number) => void) | null;
   } | null;
   /** This definition has all commands that clients call, and reports to no ledger. */
@@ -79,8 +80,13 @@ export class Deployment {
     this.#shape = shape;
     this.ledger = new Ledger(cluster.world);
     this.indexes = shape.indexLimits ? new IndexedReplicas(cluster, shape.indexLimits) : null;
+    const giveBacks = new GiveBacks(cluster.world);
     this.mails = shape.hasMails
-      ? { provider: new Provider(cluster.world), failures: new Failures(cluster.world), onClaim: null }
+      ? {
+          provider: new Provider(cluster.world, giveBacks),
+          log: new MailLog(cluster.world, giveBacks),
+          onClaim: null,
+        }
       : null;
     this.version = shape.origin === 'rolling switch' ? 2 : 1;
     this.unobserved = createService({ edition: 2, version: this.version });
@@ -201,7 +207,7 @@ export class Deployment {
       machine.time = time;
       this.#appliedIndexes.set(node.id, at.index);
       this.ledger.commit(command, context);
-      this.mails?.failures.commit(command, context);
+      this.mails?.log.commit(command, context);
       // After a repair, a replica may repeat its last entry, which the cluster would take for a second
       // command of that entry.
       if (at.index === observedIndex) return;

@@ -18,14 +18,19 @@ export interface Mail {
   readonly delayMs: number;
 }
 
-export type MailContext = ServiceActionContext<{ cancelMail: unknown }, Record<never, unknown>>;
+export type MailContext = ServiceActionContext<
+  { cancelMail: unknown; queueMails: unknown },
+  Record<never, unknown>
+>;
 export type SendMail = (mail: Mail, context: MailContext) => Promise<void>;
 
 /** Declares nothing without `send`. */
 export function declareMails(send: SendMail | undefined) {
   const commands = {
-    queueMails(_state: unknown, mails: readonly Mail[], { schedule }: ServiceContext): void {
+    queueMails(_state: unknown, mails: readonly Mail[], { schedule, id }: ServiceContext): string[] {
       for (const mail of mails) schedule(mail.key, mail.delayMs, 'mail', mail);
+      // The count in the last of these ids has one more digit than in the one before it.
+      return Array.from({ length: 37 }, id).slice(-2);
     },
     cancelMail: (_state: unknown, key: string, { cancel }: ServiceContext): boolean => cancel(key),
     bounce: {

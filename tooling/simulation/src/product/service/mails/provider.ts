@@ -3,11 +3,18 @@ import type { TestNode } from 'smalti/internal';
 import type { World } from '../../world.ts';
 import { EXCEPTION_TEXT } from '../definition.ts';
 import { MAIL_OPTIONS, type Mail, type MailContext, type SendMail } from './declaration.ts';
+import { GIVE_BACK_MS, type GiveBacks } from './give-backs.ts';
 
 export const UNRECOVERABLE_TEXT = `${EXCEPTION_TEXT} for good`;
 /** Group time never gets this far ahead, so only `runNow` starts a mail with this delay. */
 export const ENDLESS_DELAY_MS = 5e11;
-const RESPONSES = ['accept', 'accept', 'accept', 'fail', 'fail', 'hang', 'hang', 'refuse', 'cancel'] as const;
+const RESPONSES = [
+  ...(['accept', 'fail', 'hang', 'refuse'] as const).flatMap((kind) => [kind, kind]),
+  'fail',
+  'cancel',
+  'replace',
+  'give back',
+] as const;
 
 interface Start {
   /** The group time of the node that has started the attempt. */
@@ -17,28 +24,36 @@ interface Start {
   readonly isRunNow: boolean;
 }
 
-/** Runs the attempts of the action `mail` on all nodes, and checks their rate and concurrency. */
+/**
+ * Runs the attempts of the action `mail` on all nodes, and checks their rate, their concurrency and their
+ * keys.
+ */
 export class Provider {
   /** True once every attempt succeeds. */
   isHealthy = false;
   readonly #world: World;
+  readonly #giveBacks: GiveBacks;
   /** Holds all starts, in the order of their times. */
   readonly #starts: Start[] = [];
   #response = { drawnAt: -1, kind: 'accept' as (typeof RESPONSES)[number], delayMs: 0 };
 
-  constructor(world: World) {
+  constructor(world: World, giveBacks: GiveBacks) {
     this.#world = world;
+    this.#giveBacks = giveBacks;
   }
 
   /** Returns the action's function for the next process of a node. */
   connect(node: TestNode): SendMail {
     const world = this.#world;
-    const running = new Set<AbortSignal>();
+    const running = new Map<AbortSignal, string>();
     return async (mail, context) => {
       this.#recordStart(node, mail, context);
-      running.add(context.signal);
+      running.set(context.signal, mail.key);
       // An attempt ends with its timeout or its leader's term, even if its code goes on.
-      const count = [...running].filter(({ aborted }) => !aborted).length;
+      const keys = [...running].filter(([{ aborted }]) => !aborted).map(([, key]) => key);
+      const count = keys.length;
+      if (new Set(keys).size < count)
+        world.fail('one-attempt-for-each-key', `${node.id} runs two attempts of ${mail.key} at once`);
       if (count > MAIL_OPTIONS.concurrency)
         world.fail('actions-keep-limits', `${node.id} runs ${count} attempts at once`);
       if (count === MAIL_OPTIONS.concurrency) world.count('mail that fills the concurrency');
@@ -73,17 +88,25 @@ export class Provider {
     }
   }
 
-  async #respond({ host }: TestNode, { key }: Mail, { commands, signal }: MailContext): Promise<void> {
-    const { random, sim } = this.#world;
+  async #respond({ host, process }: TestNode, { key }: Mail, context: MailContext): Promise<void> {
+    const [{ random, sim }, { id, commands, signal, giveBack }] = [this.#world, context];
+    const term = process?.member.group.status().term ?? 0;
+    this.#giveBacks.recordStart(term, id);
     if (this.isHealthy) return;
     // Attempts that start together end together, so that one round records several failures.
     if (this.#response.drawnAt !== sim.now)
       this.#response = { drawnAt: sim.now, kind: random.pick(RESPONSES), delayMs: random.between(0, 1_000) };
     const { kind, delayMs } = this.#response;
+    if (kind === 'replace' && (await commands.queueMails([{ key, delayMs: 0 }]).catch(() => false)))
+      this.#world.count('mail that is replaced while it runs');
     await new Promise<void>((resolve) => {
       if (kind === 'hang') signal.addEventListener('abort', () => resolve());
       else host.process.post(delayMs, 'mail', resolve);
     });
+    if (kind === 'give back' && !signal.aborted) {
+      giveBack(GIVE_BACK_MS);
+      this.#giveBacks.recordCall(term, id);
+    }
     if (kind === 'fail') throw new Error(EXCEPTION_TEXT);
     if (kind === 'cancel' && (await commands.cancelMail(key).catch(() => false)))
       this.#world.count('mail that fails after its cancellation');

@@ -14,8 +14,7 @@ const KEYS = Array.from({ length: 8 }, (_, i) => `mail ${i}`);
 type Mails = NonNullable<Deployment['mails']>;
 
 /**
- * Keeps more mails waiting than the rate lets through. It runs beside the workload of the service, which
- * retries the failed ones.
+ * Keeps more mails waiting than the rate lets through. It runs beside the workload of the service.
  */
 export const MAIL_WORKLOAD: Workload = {
   situations: [
@@ -29,11 +28,14 @@ export const MAIL_WORKLOAD: Workload = {
     'that fails again after a retry',
     'that fails at the time of another',
     'that fails after its cancellation',
+    'that is replaced while it runs',
+    'whose last attempt is given back',
     'hook',
+    'id',
   ].map((each) => `mail ${each}`),
   create(cluster) {
     const { world } = cluster;
-    const { provider, failures } = (cluster.deployment as Deployment).mails as Mails;
+    const { provider, log } = (cluster.deployment as Deployment).mails as Mails;
     return {
       prepare: async () => void keepQueueing(cluster),
       run: async () => {},
@@ -49,7 +51,7 @@ export const MAIL_WORKLOAD: Workload = {
             else if (dueAt > (cluster.groupTime ?? dueAt) + MAX_RECOVERY_MS) await scheduled.runNow(key);
           return left.length === 0 ? null : `the task ${JSON.stringify(left[0])} is left`;
         });
-        const [lost] = failures.unreported;
+        const [lost] = log.failures.unreported;
         if (lost !== undefined)
           world.fail('failures-are-reported', `the hook has never received ${JSON.stringify(lost)}`);
       },
@@ -111,7 +113,7 @@ async function delayCommit(cluster: Cluster, leader: TestNode): Promise<void> {
   }
 }
 
-/** An operator queues mails through any member, and runs or cancels some of them. */
+/** An operator queues mails through any member, retries the failed ones, and runs or cancels some. */
 async function keepQueueing(cluster: Cluster): Promise<void> {
   const [{ world, nodes }, deployment] = [cluster, cluster.deployment as Deployment];
   const { random } = world;
@@ -128,6 +130,7 @@ async function keepQueueing(cluster: Cluster): Promise<void> {
     const mails = keys.map((key) => ({ key, delayMs: random.pick([0, 0, 0, ENDLESS_DELAY_MS]) }));
     const calls = [
       api.commands.queueMails(mails),
+      ...KEYS.map((key) => api.scheduled.retry(key)),
       ...mails.filter(({ delayMs }) => delayMs > 0).map(({ key }) => api.scheduled.runNow(key)),
       api.scheduled[random.pick(['runNow', 'cancel'] as const)](random.pick(KEYS)),
     ];
