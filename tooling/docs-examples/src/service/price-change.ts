@@ -1,0 +1,56 @@
+import { defineService, type MachineMap, mapOf, type ServiceContext } from 'smalti';
+
+type State = { items: MachineMap<{ euros?: number; cents?: number }> };
+type Price = { key: string; cents: number };
+
+const name = 'example.com/prices';
+const rows = mapOf<{ euros?: number; cents?: number }>();
+const items = rows.index('byEuros', ['euros']).index('byCents', ['cents']);
+const setBoth = ({ items }: State, { key, cents }: Price) => items.set(key, { euros: cents / 100, cents });
+
+/** Converts every row, because the old code may have left an outdated `cents`. */
+function fill({ items }: State, from: string, { schedule }: ServiceContext): void {
+  const batch = [...items.scan({ from, limit: 101 })];
+  for (const [key, { euros = 0 }] of batch.slice(0, 100))
+    items.set(key, { euros, cents: Math.round(euros * 100) });
+  if (batch[100] !== undefined) schedule('fill', 0, 'fill', batch[100][0]);
+}
+
+export const added = defineService({
+  name,
+  state: { items },
+  commands: { setPrice: setBoth, fill: { internal: true, run: fill } },
+  queries: {
+    cheapest: ({ items }) =>
+      items.by.byEuros
+        .where()
+        .list({ limit: 3 })
+        .map(([key]) => key),
+  },
+});
+
+export const switched = defineService({
+  name,
+  state: { items },
+  commands: { setPrice: setBoth },
+  queries: {
+    cheapest: ({ items }) =>
+      items.by.byCents
+        .where()
+        .list({ limit: 3 })
+        .map(([key]) => key),
+  },
+});
+
+export const removed = defineService({
+  name,
+  state: { items: rows.index('byCents', ['cents']) },
+  commands: { setPrice: ({ items }, { key, cents }: Price) => items.set(key, { cents }) },
+  queries: {
+    cheapest: ({ items }) =>
+      items.by.byCents
+        .where()
+        .list({ limit: 3 })
+        .map(([key]) => key),
+  },
+});
