@@ -1,5 +1,5 @@
 import { type ApplyContext, invariant, type Snapshot, type SnapshotItem, textCodec } from '@smalti/core';
-import { type TallyCluster, tallyCluster } from './tally-cluster.ts';
+import { type TallyCluster, type TallyOptions, tallyCluster } from './tally-cluster.ts';
 import { TallyMachine } from './tally-machine.ts';
 
 /** The result of each entry, shared by all replicas of a cluster. */
@@ -68,10 +68,10 @@ function rewriteSnapshot(from: Snapshot, machine: TallyMachine, before: number, 
 }
 
 /** Returns a cluster that starts with old code, and whose nodes can be upgraded. */
-export function upgradableCluster(): TallyCluster {
+export function upgradableCluster(options: TallyOptions = {}): TallyCluster {
   const account: Results = new Map();
   const machine = (isUpgraded: boolean) => (isUpgraded ? new NewTally(account) : new OldTally(account));
-  return tallyCluster({ machine });
+  return tallyCluster({ machine, ...options });
 }
 
 /**

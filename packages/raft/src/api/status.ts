@@ -105,6 +105,11 @@ export interface GroupStatus {
    * terminated, and only a restart clears it.
    */
   readonly processWarning?: string;
+  /**
+   * Names the entry or the checkpoint that this node's code is too old to read, as after a rollback past the
+   * active machine version. The field is absent otherwise.
+   */
+  readonly tooOld?: string;
   /** The commands that all nodes skip at an operator's request, oldest first. */
   readonly skipped: readonly SkippedCommand[];
 }

@@ -28,6 +28,7 @@ import {
   type WalkedLeaf,
 } from '@smalti/core/internal';
 import { call, run, type Steps, TimeSlice } from '@smalti/core/steps';
+import { tooOldError } from '../api/too-old.ts';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { StateSection } from '../cutting/state-sections.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
@@ -170,8 +171,7 @@ export class CheckpointReader {
 
   /** Returns the error for an intact checkpoint that only a later release can read. */
   unsupportedVersionError(why: string): SmaltiError {
-    const text = `${this.title} cannot be read by this version, so upgrade this node: ${why}`;
-    return new SmaltiError('STORAGE_VERSION', text);
+    return tooOldError('STORAGE_VERSION', `${this.title} cannot be read, because ${why}`);
   }
 
   *#readChunks(names: readonly ChunkName[]): Steps<Chunks> {

@@ -8,6 +8,7 @@ import {
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
 import { checkStoreSupports } from '@smalti/core-internal';
+import { isTooOldError } from '../api/too-old.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { discardState } from '../machine/machine-calls.ts';
@@ -35,6 +36,8 @@ export interface InstallerDeps extends LocalRepairDeps {
   /** Finds the skip entries after `index`, which applying from there needs. */
   findSkips(index: Index, done: (error: Error | null) => void): void;
   note(text: string): void;
+  /** Called when only newer code can read a fetched checkpoint. */
+  tooOld(error: SmaltiError): void;
   /** Called when the snapshot store has failed fatally. */
   fault(error: SmaltiError): void;
 }
@@ -107,6 +110,7 @@ export class Installer {
       lease.release();
       this.#busy = false;
       if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
+      if (isTooOldError(error)) this.#deps.tooOld(error);
       if (!this.#isSessionOver(sessionNumber))
         done(error === null ? null : toChunkRefusal(error as SmaltiError));
     });

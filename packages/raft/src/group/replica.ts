@@ -331,11 +331,16 @@ export class Replica implements ReplicaComponents {
       refusal: (anchor) => this.checkpoints?.refuseInstall(anchor) ?? null,
       installed: (loaded) => {
         this.checkpoints?.installed(loaded.root === null ? null : loaded);
+        group.health.tooOldForCheckpoint = null;
         this.#replayLag?.onInstalled();
         this.#endLoading();
         // The installed checkpoint may cover the entries of pending commands, so resend them.
         group.leaderLost();
         group.retryHeldCalls();
+      },
+      tooOld: (error) => {
+        if (group.health.tooOld === null) group.platform.logger.error(error.message, { code: error.code });
+        group.health.tooOldForCheckpoint = error;
       },
       fault: (error) => group.fail(error),
     });

@@ -41,6 +41,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
   const activationBlockers = replica?.activator.blockers() ?? [];
   const role = view !== null && isOver ? 'follower' : view?.role;
   const processWarning = describeTerminations(platform.watchdog);
+  const tooOld = group.nodeState.online ? null : health.tooOld;
   const brief = collectBriefStatus(group);
   return {
     id: memberId(self),
@@ -75,6 +76,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
     unsafe: group.nodeState.online ? group.membership.readiness.reason : null,
     trouble: describeTrouble(group, machineFailure),
     ...(processWarning === null ? {} : { processWarning }),
+    ...(tooOld === null ? {} : { tooOld: tooOld.message }),
     stall: brief.stall,
     doubt: view?.doubt ?? log.hardState.doubt,
     ageMs: group.ageMs(),

@@ -1,6 +1,7 @@
-import { type Entry, EntryKind, type MemberKey, type PeerId, payloadOf, SmaltiError } from '@smalti/core';
+import { type Entry, EntryKind, type MemberKey, type PeerId, payloadOf } from '@smalti/core';
 import { keyOf, memberId, membersOf, NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { decodeActivation, encodeActivation } from '@smalti/core-internal';
+import { tooOldError } from '../api/too-old.ts';
 import type { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import { decodeGenesis } from '../formats/genesis.ts';
@@ -84,6 +85,6 @@ export function readActivation(entry: Entry): number {
   const activation =
     entry.kind === EntryKind.genesis ? (decodeGenesis(payload).activation ?? 0) : decodeActivation(payload);
   if (activation <= NEWEST_ACTIVATION) return activation;
-  const text = `entry ${entry.index} has activation ${activation}, but this node supports up to ${NEWEST_ACTIVATION}: upgrade this node`;
-  throw new SmaltiError('MACHINE_FAILED', text);
+  const text = `entry ${entry.index} has activation ${activation}, but this node supports up to ${NEWEST_ACTIVATION}`;
+  throw tooOldError('MACHINE_FAILED', text);
 }

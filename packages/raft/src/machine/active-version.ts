@@ -7,6 +7,7 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { baseVersionOf, decodeMachineVersion, type KnownVersions, versionsOf } from '@smalti/core-internal';
+import { tooOldError } from '../api/too-old.ts';
 import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { decodeGenesis } from '../formats/genesis.ts';
 
@@ -31,8 +32,10 @@ export class ActiveVersion {
   /** The version that a member supports unless it reports another. It is 0 for most machines. */
   readonly base: number;
   current = 1;
+  readonly #name: string;
 
   constructor(machine: AnyCheckedMachine) {
+    this.#name = machine.inner.descriptor.name;
     this.supported = versionsOf(machine);
     const base = baseVersionOf(machine.inner);
     // An absent member may run an older program, which lacks even this program's oldest version.
@@ -62,9 +65,9 @@ export class ActiveVersion {
     const version = decodeVersion(entry);
     if (version <= this.current) return;
     if (version > this.supported.newest) {
-      throw new SmaltiError(
+      throw tooOldError(
         'MACHINE_FAILED',
-        `entry ${entry.index} activates version ${version} of the state machine, but this node supports ${this.#describeSupportedRange()}: upgrade this node`,
+        `entry ${entry.index} activates version ${version} of the state machine ${this.#name}, but this node supports ${this.#describeSupportedRange()}`,
       );
     }
     this.current = version;

@@ -17,6 +17,7 @@ import {
 import { decodeTrusted, FRAME_HEADER_BYTES, type Framer, isKnownKind, violated } from '@smalti/core/internal';
 import { TimeSlice } from '@smalti/core/steps';
 import { inputCheckOf, runDetached } from '@smalti/core-internal';
+import { tooOldError } from '../api/too-old.ts';
 import type { AnyCheckedMachine } from '../checked/checked-machine.ts';
 import { encodeResults, NO_RESULTS, UNWRITTEN_RESULTS } from '../client-sessions/session-reply.ts';
 import { SessionTable, type SessionVerdict } from '../client-sessions/session-table.ts';
@@ -376,8 +377,8 @@ export class Applier {
     if (entry.kind === EntryKind.skip)
       return this.#runOrFail(entry, () => this.#skipsInLog.checkSkipped(entry));
     if (isKnownKind(entry.kind)) return true;
-    const text = `entry ${entry.index} has unknown kind ${entry.kind}: upgrade this node`;
-    return this.#fail(new SmaltiError('MACHINE_FAILED', text), entry);
+    const text = `entry ${entry.index} has unknown kind ${entry.kind}`;
+    return this.#fail(tooOldError('MACHINE_FAILED', text), entry);
   }
 
   #runOrFail(entry: Entry, work: () => void): boolean {

@@ -7,6 +7,7 @@ import {
   quarantinedError,
   stoppedError,
 } from '../api/errors.ts';
+import { isTooOldError } from '../api/too-old.ts';
 
 /**
  * Tracks whether a group is running on this node and whether its state can be trusted, with the reason if
@@ -19,6 +20,8 @@ export class Health {
   #quarantineReason: QuarantineReason | null = null;
   #machineFault: { readonly cause: unknown } | null = null;
   #isLoading = false;
+  /** The error of the last install, if it has shown that this node's code is too old. */
+  tooOldForCheckpoint: SmaltiError | null = null;
   /** True while new calls are accepted. It is a field because every call reads it. */
   acceptsCalls = true;
 
@@ -68,6 +71,11 @@ export class Health {
   /** The value that the state machine threw, if it has failed. */
   get machineCause(): unknown {
     return this.#machineFault?.cause;
+  }
+
+  /** The error that shows that this node's code cannot read its group's log or checkpoint, or null. */
+  get tooOld(): SmaltiError | null {
+    return isTooOldError(this.machineCause) ? this.machineCause : this.tooOldForCheckpoint;
   }
 
   close(): void {

@@ -80,6 +80,7 @@ class World {
     driver: this.driver as never,
     refusal: () => this.refusal,
     note: () => {},
+    tooOld: () => {},
     deferredLoad: () => null,
     findSkips: (_, done) => done(null),
     installed: ({ anchor }) => {

@@ -74,8 +74,9 @@ describe('the version in force', () => {
     expect(again.failures).toEqual([
       expect.objectContaining({
         code: 'MACHINE_FAILED',
-        message:
-          'entry 3 activates version 2 of the state machine, but this node supports only 1: upgrade this node',
+        message: expect.stringMatching(
+          /^entry 3 activates version 2 .* supports only 1.* too old for its group/,
+        ),
       }),
     ]);
   });

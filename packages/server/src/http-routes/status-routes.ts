@@ -21,6 +21,8 @@ import { type Digest, Digests } from './digests.ts';
 
 /** Frequent pollers should omit the digest, which is recomputed over the whole state after every change. */
 const NO_DIGEST = 'none';
+/** `/readyz` needs no authentication, so the details are only in the status and the log. */
+const TOO_OLD = "this node's code is too old for its group: deploy the newer version";
 
 /** `/healthz`, `/readyz` and `/status`. */
 export function statusRoutes(service: NodeService): Hono<HttpEnv> {
@@ -36,7 +38,8 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
     if (why) return context.json({ status: 'waiting', why });
     if (service.fileLoss)
       throw new HttpError(503, 'NOT_READY', 'this node has lost files of its data directory');
-    const { stall, unsafe } = service.group.status();
+    const { stall, unsafe, tooOld } = service.group.status();
+    if (tooOld !== undefined) throw new HttpError(503, 'NOT_READY', TOO_OLD);
     const obstacle = whyNotServing(service.online, stall);
     if (obstacle !== null) throw new HttpError(503, 'NOT_READY', `this node ${obstacle}`);
     if (unsafe) throw new HttpError(503, 'NOT_READY', `it is not yet safe to stop another node: ${unsafe}`);

@@ -459,6 +459,14 @@ describe('/healthz and /readyz', () => {
     expect((await call('GET', '/readyz')).status).toBe(200);
   });
 
+  it('report a node whose code is too old, without the details', async () => {
+    service.online = false;
+    group.extraStatus.tooOld = 'entry 7 activates version 2';
+    const { status, body } = await call('GET', '/readyz');
+    expect([status, String(body)]).toEqual([503, expect.stringContaining('code is too old for its group')]);
+    expect(String(body)).not.toContain('entry 7');
+  });
+
   it('distinguish liveness from readiness', async () => {
     expect((await call('GET', '/readyz')).status).toBe(200);
     service.online = false;

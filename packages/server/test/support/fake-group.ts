@@ -198,6 +198,7 @@ export class FakeGroup implements KvGroup, GroupInternals {
     bonds: unknown[];
     refusals?: unknown[];
     stall?: GroupStatus['stall'];
+    tooOld?: string;
   } = { members: [], bonds: [] };
 
   /** The catch-up progress in the status. */

@@ -270,6 +270,6 @@ it('a node refuses an intact checkpoint of a later format, and does not take it 
   data.manifests = manifests.with(-1, { ...newest, root, format: 3 });
   await expect(cluster.reboot('n1')).rejects.toMatchObject({
     code: 'STORAGE_VERSION',
-    message: expect.stringMatching(/upgrade this node: it has format 3/),
+    message: expect.stringMatching(/it has format 3.*upgrade this node/),
   });
 });

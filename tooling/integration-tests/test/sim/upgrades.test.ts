@@ -1,7 +1,16 @@
+import { type Logger, silentLogger } from '@smalti/core';
+import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
 import { NewTally, OldTally, type Results, upgradableCluster, versionsOf } from '../../src/double-tally.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 import type { TallyCluster } from '../../src/tally-cluster.ts';
+
+const TOO_OLD = /version 2.* too old for its group/;
+
+function recordErrors(errors: string[]): () => Logger {
+  const logger: Logger = { ...silentLogger, error: (text) => void errors.push(text), with: () => logger };
+  return () => logger;
+}
 
 async function writeWord(cluster: TallyCluster, word: string, times: number): Promise<number[]> {
   const output: number[] = [];
@@ -23,6 +32,7 @@ describe('a machine that is upgraded in place', () => {
     await cluster.sim.runFor(20_000);
     expect(versionsOf(cluster).sort()).toEqual(['1/1', '1/2', '1/2']);
     expect(await writeWord(cluster, 'a', 3)).toEqual([4, 5, 6]);
+    expect(cluster.member('n3').group.status()).not.toHaveProperty('tooOld');
     await cluster.upgrade('n3');
     await cluster.sim.runFor(20_000);
     expect(versionsOf(cluster)).toEqual(['2/2', '2/2', '2/2']);
@@ -94,7 +104,8 @@ describe('a machine that is upgraded in place', () => {
   });
 
   it('stops an old node that arrives later, with the reason, and the others continue', async () => {
-    const cluster = await upgradableCluster().ready();
+    const errors: string[] = [];
+    const cluster = await upgradableCluster({ logger: recordErrors(errors) }).ready();
     await writeWord(cluster, 'a', 3);
     for (const id of cluster.ids) {
       await cluster.upgrade(id);
@@ -109,6 +120,8 @@ describe('a machine that is upgraded in place', () => {
     const { group } = cluster.member('n3');
     expect(group.status().machineVersion).toEqual({ inForce: 1, newest: 1 });
     expect(group.status().trouble).toContain('the state machine failed');
+    expect(group.status().tooOld).toMatch(TOO_OLD);
+    expect(errors).toEqual([expect.stringMatching(TOO_OLD)]);
     await expect(cluster.sim.complete(group.query('a', 'weak'))).rejects.toMatchObject({
       code: 'MACHINE_FAILED',
       message: expect.stringContaining('upgrade this node'),
@@ -119,6 +132,36 @@ describe('a machine that is upgraded in place', () => {
     await cluster.untilLeader();
     await cluster.converge();
     expect(cluster.member('n3').machine.counts.get('a')).toBe(5);
+  });
+
+  it('reports an old node that must catch up from a newer checkpoint', async () => {
+    const errors: string[] = [];
+    const cluster = await upgradableCluster({
+      logger: recordErrors(errors),
+      checkpoints: { keepBytes: 0 },
+      sync: () => [snapshotSync()],
+    }).ready();
+    for (const id of cluster.ids) {
+      await cluster.upgrade(id);
+      await cluster.untilLeader();
+    }
+    await cluster.sim.runFor(20_000);
+    cluster.kill('n3');
+    cluster.wipe('n3');
+    cluster.upgraded.delete('n3');
+    await cluster.untilLeader();
+    for (let i = 0; i < 3; i++) {
+      await writeWord(cluster, 'a', 3);
+      await cluster.sim.complete(cluster.member('n1').group.checkpoints.take());
+    }
+    await cluster.boot('n3');
+    await cluster.sim.runFor(60_000);
+    const { tooOld, machineFailure } = cluster.member('n3').group.status();
+    expect(errors).toEqual([expect.stringMatching(TOO_OLD)]);
+    expect([tooOld, machineFailure]).toEqual([expect.stringMatching(TOO_OLD), null]);
+    await cluster.upgrade('n3');
+    await cluster.converge();
+    expect(cluster.member('n3').group.status()).not.toHaveProperty('tooOld');
   });
 
   it('cannot be started by an old node whose checkpoints are newer', async () => {
