@@ -1,6 +1,11 @@
-import { type CallOptions, type ReadOptions, readOptions } from '@smalti/collections/internal/backend';
+import {
+  badOption,
+  type CallOptions,
+  type ReadOptions,
+  readOptions,
+} from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
-import { ANY_SERVICE } from '@smalti/core-internal';
+import { ANY_SERVICE, isOptionsObject } from '@smalti/core-internal';
 import type { CallFunction, CallsOf, InputOf, MachineQuery, ResultOf } from '@smalti/machine';
 import {
   encodeCall,
@@ -10,8 +15,11 @@ import {
   type PublicCommands,
 } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
+import { ListStore, type LiveList } from './list-store.ts';
+import type { ListInputOf, ListQueries, RowOf } from './list-types.ts';
 import { liveQuery } from './live-query.ts';
 import { type LiveStore, LiveStores } from './live-store.ts';
+import { QueryStore } from './query-store.ts';
 import { MachineClient } from './smalti-client.ts';
 
 const callCodec = {
@@ -37,8 +45,8 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
       this.execute(createCall('command', name, input), options),
   );
   /**
-   * Each function sends its query like {@link query}. Internal queries are left out, also of `live` and
-   * `stores`.
+   * Each function sends its query like {@link query}. Internal queries are left out, also of `live`,
+   * `stores` and `lists`.
    */
   readonly queries: CallsOf<PublicCommands<Queries>, ReadOptions> = functionsByName(
     (name) => async (input: unknown, options?: ReadOptions) =>
@@ -68,6 +76,20 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
     >;
   };
 
+  /**
+   * `lists.NAME(input)` returns the store of a [live list](docs/toolkit/indexes.md#a-live-list), which starts
+   * with one page of a query and loads more on request. The query must accept the optional cursors `after`
+   * and `until`, pass both to one call of `page`, and return that page's `next` with its `rows`. Leave the
+   * cursors out of `input`. Equal inputs share one store, and the call sends nothing.
+   */
+  readonly lists: {
+    readonly [Name in keyof ListQueries<Queries>]: CallFunction<
+      ListInputOf<ListQueries<Queries>[Name]>,
+      never,
+      LiveStore<LiveList<RowOf<ListQueries<Queries>[Name]>>>
+    >;
+  };
+
   /** `connectService` creates it. */
   constructor(connection: object) {
     super(connection, {
@@ -78,13 +100,59 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
     });
     this.live = functionsByName((name) => (input: unknown, options: Pick<CallOptions, 'signal'> = {}) => {
       const { signal } = readOptions('a live query', options, { signal: true });
-      return liveQuery(connection as Connection, encodeCall(createCall('query', name, input)), signal);
+      return liveQuery(connection as Connection, encodeQuery(name, input), signal);
     });
-    const stores = new LiveStores(connection as Connection);
-    this.stores = functionsByName(
-      (name) => (input: unknown) => stores.get(encodeCall(createCall('query', name, input))),
-    );
+    const stores = new ServiceStores(connection as Connection);
+    this.stores = functionsByName((name) => (input: unknown) => stores.queryStore(name, input));
+    this.lists = functionsByName((name) => (input: unknown) => stores.listStore(name, input));
+    connections.set(this, connection as Connection);
   }
+}
+
+const connections = new WeakMap<object, Connection>();
+
+/** Returns a signal that aborts when the client ends, or its current subject does. */
+export function subjectEndedOf(client: object): AbortSignal {
+  return (connections.get(client) as Connection).link.subjectEnded;
+}
+
+/** Creates and shares the stores of one client. */
+class ServiceStores {
+  readonly #connection: Connection;
+  readonly #queries: LiveStores<QueryStore>;
+  readonly #lists: LiveStores<ListStore>;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.#queries = new LiveStores(connection);
+    this.#lists = new LiveStores(connection);
+  }
+
+  queryStore(name: string, input: unknown): QueryStore {
+    const query = encodeQuery(name, input);
+    return this.#queries.get(query, () => new QueryStore(this.#connection, query));
+  }
+
+  /** @throws SmaltiError `BAD_OPTION` if the input has no place for the list's cursors. */
+  listStore(name: string, input: unknown = {}): ListStore {
+    if (!isOptionsObject(input) || 'after' in input || 'until' in input)
+      throw badOption(`the list ${name}`, 'input', input, 'an object without after and until');
+    return this.#lists.get(encodeQuery(name, input), () => {
+      // The caller may change its object before a later page is opened.
+      const copy = orderedInputCodec.decode(orderedInputCodec.encode(input)) as object;
+      return new ListStore(this.#connection, name, (cursors) =>
+        this.queryStore(name, { ...copy, ...cursors }),
+      );
+    });
+  }
+}
+
+/**
+ * Returns the bytes that identify a query with its input.
+ * @throws SmaltiError `ENCODING`
+ */
+export function encodeQuery(name: string, input: unknown): Uint8Array {
+  return encodeCall(createCall('query', name, input));
 }
 
 /**

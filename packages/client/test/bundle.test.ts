@@ -29,16 +29,16 @@ it('the client bundles for browsers, with all its exports but connectService, in
   expect(gzipSync(output[0].code).length).toBeLessThan(86_000);
 });
 
-it('both clients together, with the value codec of services, bundle into less than 92 kB gzipped', {
+it('both clients together, with the value codec of services, bundle into less than 94 kB gzipped', {
   timeout: 60_000,
 }, async () => {
   const output = await bundle(Object.keys(client));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(92_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(94_000);
 });
 
-it('connectService bundles into less than 34 kB gzipped, without a store or the code that runs handlers', {
+it('connectService bundles into less than 36 kB gzipped, without a store or the code that runs handlers', {
   timeout: 60_000,
 }, async () => {
   const [{ code, imports, modules }] = await bundle(['connectService']);
@@ -52,5 +52,5 @@ it('connectService bundles into less than 34 kB gzipped, without a store or the 
     'value-writer',
   ]);
   expect(imports).toEqual([]);
-  expect(gzipSync(code).length).toBeLessThan(34_000);
+  expect(gzipSync(code).length).toBeLessThan(36_000);
 });

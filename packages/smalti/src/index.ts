@@ -2,6 +2,8 @@ export type {
   ConnectionStatus,
   ConnectOptions,
   DefinedClient,
+  ListPage,
+  LiveList,
   LiveSnapshot,
   LiveStore,
   MachineClient,
