@@ -40,6 +40,7 @@ catalog:
   "@types/express-session": 1.19.0
   "@types/node": 26.6.13
   "@types/react": 19.3.5
+  "@types/react-dom": 19.3.0
   "@types/ws": 8.18.2
   "@vitest/coverage-v8": 5.1.2
   aws4fetch: 1.0.20
@@ -99,6 +100,8 @@ catalogs:
     "@aws-sdk/credential-provider-node": ^3.600.0
     "@opentelemetry/api": ^1.4.0
     express-session: ^1.17.0
+    # A package manager also refuses to install beside another version of an optional peer.
+    react: ^18.0.0 || ^19.0.0
     socket.io-adapter: ^2.5.5
   # The oldest versions that the ranges above and docs/reference/adapters.md accept, and what they need beside them.
   oldest:
@@ -109,5 +112,7 @@ catalogs:
     express-session: 1.17.0
     keyv: 6.1.0
     keyv-5: npm:keyv@5.6.0
+    react: 18.0.0
+    react-dom: 18.0.0
     socket.io: 4.7.5
     socket.io-adapter: 2.5.5

@@ -8,6 +8,7 @@ const libraries = new Set(Object.keys(require('../package.json').dependencies));
 
 registerHooks({
   resolve(specifier, context, next) {
-    return next(specifier, libraries.has(specifier) ? { ...context, parentURL: import.meta.url } : context);
+    const isOldest = libraries.has(specifier) || specifier.startsWith('react-dom/');
+    return next(specifier, isOldest ? { ...context, parentURL: import.meta.url } : context);
   },
 });

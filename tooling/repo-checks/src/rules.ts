@@ -151,7 +151,17 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/create-smalti-plugin/src', portsOnly: false, mayImport: [node] },
 
   // The single entry package for programs, which combines the others.
-  { folder: 'packages/smalti/src', portsOnly: false, mayImport: ['@smalti/*', node] },
+  {
+    folder: 'packages/smalti/src/react',
+    portsOnly: true,
+    mayImport: [core, '@smalti/client', 'react'],
+    mayImportTypesOf: ['@smalti/machine'],
+  },
+  {
+    folder: 'packages/smalti/src',
+    portsOnly: false,
+    mayImport: ['@smalti/*', 'packages/smalti/src/react', node],
+  },
 
   // The adapters import no package of Smalti, so they also work beside the all-in-one `smalti` package, which
   // bundles its own copies of the other packages.

@@ -77,7 +77,7 @@ export async function bundle({ root, entries, command, alias }) {
   const optional = manifestOf('packages/storage-s3').peerDependenciesMeta;
   const installed = Object.keys({
     ...manifestOf('.').dependencies,
-    ...manifestOf('packages/adapters').peerDependencies,
+    ...manifestOf('packages/smalti').peerDependencies,
     ...optional,
   });
   const isInstalled = (id) => installed.some((name) => `${id}/`.startsWith(`${name}/`));

@@ -12,7 +12,7 @@ const REGISTER = pathToFileURL(join(repositoryRoot, 'tooling/oldest-peers/src/re
 const TESTS = {
   'packages/storage-s3': ['roles.test'],
   'packages/server': ['open-telemetry.test', 'ended-series.test'],
-  'packages/smalti': ['test/adapters/', 'job-tracing.test'],
+  'packages/smalti': ['test/adapters/', 'job-tracing.test', 'test/react/'],
 };
 
 function runWithOldestPeers(folder: string, args: readonly string[]): string {
@@ -28,7 +28,7 @@ function runWithOldestPeers(folder: string, args: readonly string[]): string {
 it('each range of a peer library starts at the version that is tested', () => {
   const ranges = catalogs.get('catalog:peers') ?? new Map<string, string>();
   expect(ranges.size).toBeGreaterThan(0);
-  for (const [name, range] of ranges) expect(range, name).toBe(`^${oldest?.get(name)}`);
+  for (const [name, range] of ranges) expect(range.split(' || ')[0], name).toBe(`^${oldest?.get(name)}`);
   expect(root.peerDependencies).toEqual(Object.fromEntries(ranges));
 });
 

@@ -168,6 +168,7 @@ describe('with the settings of tsc --init', { timeout: 180_000 }, () => {
 
   it.each([
     ['client', "(await entry.connectSmalti('')).map('').see('').then((seen) => seen.unchanged)"],
+    ['react', 'entry.createHooks().useClient()'],
     ['testing', 'entry.testCluster()'],
     ['toolkit', 'entry.logReplay()'],
     ['s3', "entry.s3Archive({ url: '' })"],

@@ -18,7 +18,8 @@ it('packages are published with versions and ranges that every package manager u
   });
   const core = repository.packages.find(({ folder }) => folder === 'packages/core')?.manifest.version;
   expect(ranges).toEqual(expect.arrayContaining(['^1.4.0', core]));
-  expect(ranges.filter((range) => !/^\^?\d+\.\d+\.\d+(-dev)?$/.test(range))).toEqual([]);
+  const alternatives = ranges.flatMap((range) => range.split(' || '));
+  expect(alternatives.filter((range) => !/^\^?\d+\.\d+\.\d+(-dev)?$/.test(range))).toEqual([]);
 });
 
 it('smalti is published with the entry points and dependencies of the bundle', () => {

@@ -138,7 +138,7 @@ export const RUNTIME: Subject = {
 export const APPLICATION_API: Part = {
   title: 'Application API',
   introduction:
-    'These pages cover the exports of `smalti`, `smalti/client`, `smalti/testing`, `smalti/s3` and `smalti/adapters/*`, and the types that those exports use.',
+    'These pages cover the exports of `smalti`, `smalti/client`, `smalti/react`, `smalti/testing`, `smalti/s3` and `smalti/adapters/*`, and the types that those exports use.',
   subjects: [
     {
       file: 'smalti.md',
@@ -221,6 +221,13 @@ export const APPLICATION_API: Part = {
       guides: { Clients: 'guides/client.md' },
       main: ['connectSmalti', 'ConnectOptions', 'SmaltiClient', 'connectService', 'ServiceClient'],
       sources: ['client/'],
+    },
+    {
+      file: 'react.md',
+      title: 'React',
+      guides: { 'React and Next.js': 'toolkit/services.md#react-and-other-pages' },
+      main: ['createHooks', 'ReactHooks', 'SmaltiProviderProps', 'LiveOptions'],
+      sources: ['smalti/react'],
     },
     {
       file: 'adapters.md',

@@ -1,0 +1,100 @@
+import type { ConnectOptions, ServiceClient } from '@smalti/client';
+import { subjectEndedOf } from '@smalti/client/internal';
+import { onAbort, SmaltiError } from '@smalti/core';
+
+export type AnyClient = ServiceClient<unknown, unknown>;
+export type Connect = (addresses: string, options: ConnectOptions) => Promise<AnyClient>;
+
+/** A session is connecting if it has neither a client nor an error. */
+export interface SessionState {
+  readonly client?: AnyClient;
+  readonly error?: SmaltiError;
+}
+
+export interface SessionOptions extends Pick<ConnectOptions, 'logger'> {
+  readonly ticket?: (() => string | null | Promise<string | null>) | undefined;
+}
+
+/**
+ * Holds the client of one signed-in user, as an external store of React. Creating a session does nothing, so
+ * a server can render with it. Only `open`, which an effect calls, connects.
+ */
+export class UserSession {
+  /** The provider replaces these after each render, so that a new function does not reconnect. */
+  options: SessionOptions;
+  readonly user: string | null;
+  readonly #initialState: SessionState;
+  readonly #listeners = new Set<() => void>();
+  #state: SessionState;
+
+  constructor(user: string | null, options: SessionOptions) {
+    const isSignedOut = user === null && options.ticket !== undefined;
+    this.user = user;
+    this.options = options;
+    this.#initialState = isSignedOut ? { error: signedOutError('the user of SmaltiProvider is null') } : {};
+    this.#state = this.#initialState;
+  }
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  };
+
+  readonly getSnapshot = (): SessionState => this.#state;
+
+  /** React hydrates with this state, even if the session has connected since. */
+  readonly getServerSnapshot = (): SessionState => this.#initialState;
+
+  /**
+   * Connects, and returns a function that closes the client.
+   * @param onEnd called if the session ends before that: the user has signed out, another user's ticket has
+   *   arrived, or the nodes have refused the client.
+   */
+  open(connect: Connect, addresses: string, onEnd: () => void): () => void {
+    const closing = new AbortController();
+    const { signal } = closing;
+    const end = (error: SmaltiError): void => {
+      if (signal.aborted) return;
+      closing.abort();
+      onEnd();
+      this.#setState({ error });
+    };
+    const ticket = async (): Promise<string> => {
+      const text = await this.options.ticket?.();
+      if (text !== null) return text as string;
+      const error = signedOutError('the ticket function has returned null');
+      end(error);
+      throw error;
+    };
+    const attempt = async (): Promise<void> => {
+      const options = { signal, logger: this.options.logger, ticket: this.options.ticket && ticket };
+      const client = await connect(addresses, options);
+      onAbort([signal], () => void client.close());
+      if (signal.aborted) return;
+      this.#setState({ client });
+      onAbort([subjectEndedOf(client)], (reason) => end(reason as SmaltiError));
+    };
+    const onFailure = (error: SmaltiError): void => {
+      if (error.code === 'OFFLINE' && !signal.aborted) {
+        this.#setState({ error });
+        // An attempt fails with OFFLINE only at its timeout, so the next one needs no pause.
+        attempt().catch(onFailure);
+      } else end(error);
+    };
+    if (this.#initialState.error === undefined) attempt().catch(onFailure);
+    return () => {
+      closing.abort();
+      this.#setState(this.#initialState);
+    };
+  }
+
+  #setState(state: SessionState): void {
+    this.#state = state;
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+function signedOutError(why: string): SmaltiError {
+  const text = `no user is signed in, because ${why}: sign in, and pass the id of the user to SmaltiProvider`;
+  return new SmaltiError('DENIED', text, { details: { reason: 'signed-out' } });
+}
