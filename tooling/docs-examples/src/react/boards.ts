@@ -1,15 +1,14 @@
 import { defineService, mapOf } from 'smalti';
 import { z } from 'zod';
 
-const Card = z.object({ board: z.string(), title: z.string().max(100), rank: z.number() });
+const Card = z.object({ board: z.string(), title: z.string().max(100), rank: z.number(), done: z.boolean() });
+export type Card = z.infer<typeof Card>;
 const Cursor = z.string().nullish();
 
 export const boards = defineService({
   name: 'example.com/boards',
   state: {
-    cards: mapOf<z.infer<typeof Card>>()
-      .index('byRank', ['board', '-rank'])
-      .unique('byTitle', ['board', 'title']),
+    cards: mapOf<Card>().index('byRank', ['board', '-rank']).unique('byTitle', ['board', 'title']),
   },
   commands: {
     save: {
@@ -22,7 +21,7 @@ export const boards = defineService({
     cards: {
       schema: z.object({ board: z.string(), after: Cursor, until: Cursor }),
       run: ({ cards }, { board, after, until }) =>
-        cards.by.byRank.where(board).page({ after, until, limit: 20 }),
+        cards.by.byRank.where(board).page({ after, until, limit: 20, filter: (card) => !card.done }),
     },
   },
 });

@@ -1,11 +1,10 @@
-import { useMemo } from 'react';
-import { client } from './client.ts';
-import { pagedList } from './paged-list.ts';
-import { useLive } from './use-live.ts';
+'use client';
+import type { ListPage } from 'smalti/client';
+import type { Card } from './boards.ts';
+import { useList } from './hooks.ts';
 
-export function Cards({ board }: { board: string }) {
-  const list = useMemo(() => pagedList((cursors) => client.stores.cards({ board, ...cursors })), [board]);
-  const { data, error, isLoading } = useLive(list);
+export function Cards({ board, firstPage }: { board: string; firstPage?: ListPage<[string, Card]> }) {
+  const { data, error, isLoading } = useList('cards', { board }, { initialData: firstPage });
   if (isLoading) return <p>Loading…</p>;
   if (error) return <p role="alert">{error.message}</p>;
   return (

@@ -1,4 +1,4 @@
-// One node of paged-list.thorough.test.ts. It sends each of its roles to the test.
+// One node of next-js.thorough.test.ts. It sends each of its roles to the test.
 import { silentLogger } from '@smalti/core';
 import { openSmalti, type SmaltiOptions } from 'smalti';
 import { boards } from '../../src/react/boards.ts';

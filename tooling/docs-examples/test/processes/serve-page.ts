@@ -8,9 +8,8 @@ import { onTestFinished } from 'vitest';
 /**
  * Serves a script of this folder with React's development build, in which StrictMode mounts each component
  * twice. Returns the page's origin.
- * @param nodes the addresses that `/nodes` returns.
  */
-export async function servePage(script: string, nodes: readonly string[] = []): Promise<string> {
+export async function servePage(script: string): Promise<string> {
   const { output } = await build({
     input: join(import.meta.dirname, script),
     platform: 'browser',
@@ -20,7 +19,6 @@ export async function servePage(script: string, nodes: readonly string[] = []): 
   });
   const html = '<!doctype html><main></main><script type="module" src="/page.js"></script>';
   const server = createServer(({ url }, response) => {
-    if (url === '/nodes') return void response.end(JSON.stringify(nodes));
     response.setHeader('content-type', url === '/page.js' ? 'text/javascript; charset=utf-8' : 'text/html');
     response.end(url === '/page.js' ? output[0].code : html);
   });
