@@ -12,7 +12,7 @@ const PAGE_FOLDER = join(import.meta.dirname, '..', 'page');
  */
 export async function createApp(nodes: readonly string[], ticketKey: string): Promise<Express> {
   const { output } = await build({
-    input: join(PAGE_FOLDER, 'main.ts'),
+    input: join(PAGE_FOLDER, 'main.tsx'),
     platform: 'browser',
     write: false,
     output: { minify: true, codeSplitting: false },

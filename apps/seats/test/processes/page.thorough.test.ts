@@ -83,11 +83,7 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   // same seat.
   const leader = Number(example.matches(/leader as process (\d+)/g).at(-1));
   process.kill(leader, 'SIGSTOP');
-  // The two calls take effect in order, but may settle in either order, so the page records all its messages.
-  const clicks = `window.messages = [];
-    new MutationObserver((changes) => messages.push(...changes.map(({ addedNodes }) => addedNodes[0].data)))
-      .observe(document.getElementById('message'), { childList: true });
-    for (const id of ['book', 'C1']) document.getElementById(id).click()`;
+  const clicks = `for (const id of ['book', 'C1']) document.getElementById(id).click()`;
   await Promise.all([ada, grace].map(({ page }) => page.evaluate(clicks))).finally(() =>
     process.kill(leader, 'SIGKILL'),
   );
@@ -97,11 +93,9 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   const [winner, loser] = (await ada.button('C1 held').isVisible()) ? [ada, grace] : [grace, ada];
   await winner.button('C1 held').waitFor();
   await loser.button('C1 taken').waitFor();
-  await expect
-    .poll(() => loser.page.evaluate(`messages.filter((text) => text !== 'One moment…').toSorted()`), {
-      timeout: TIMEOUT_MS,
-    })
-    .toEqual(['Seat C1 is taken.', expect.stringContaining('Your booking code')]);
+  // The two calls take effect in order, but may settle in either order.
+  await loser.page.getByText(/^(Seat C1 is taken|Your booking code)/).waitFor();
+  await loser.page.getByText(/^[AB]1: code/).waitFor();
 
   await loser.button('D1 free').click();
   await loser.button('D1 held').waitFor();
@@ -161,10 +155,11 @@ it('a customer books at 390 px with the keyboard alone, and gets current message
   await message().toEqual(['Your hold on B1 has expired. Choose a free seat to hold it.']);
   await ada.inspect('seats-expired');
 
-  await ada.page.goto(url);
+  await ada.press('Sign out');
   await ada.type('Your name', 'Ada ');
   await ada.press('Sign in', 'B2 free');
   await ada.texts('#seats :is(.booked, .held)').toEqual(['A1\nbooked', 'A2\nbooked', 'B2\nheld']);
+  await ada.texts('#bookings li').toEqual([]);
 
   const frozen = [...new Set(example.matches(/node [12]: \w+ as process (\d+)/g))].map(Number);
   for (const pid of frozen) process.kill(pid, 'SIGSTOP');
