@@ -484,6 +484,11 @@ export const PROMISES = {
     conditions:
       'A store that the client withholds after repeated losses of its connection keeps its old result. [Live stores](services.md#how-stores-move-together) lists all limits.',
   },
+  'lists-agree': {
+    subject: 'Services',
+    text: 'A live list shows the first rows of one committed state, without a gap or a duplicate, and reaches the newest state.',
+    conditions: 'It keeps its last rows until all of its pages have answered on one connection.',
+  },
   'pages-show-own-writes': {
     subject: 'Services',
     text: "When a client's command resolves, the client's stores show its writes, or a later state.",

@@ -25,6 +25,10 @@ const withLateSecret = forced([], ['leader-change'], {
   credential: 'ticket',
   service: { ...serviceWith(), origin: 'unversioned switch' },
 });
+const withLists = forced([], ['lost-replies', 'lagging-nodes'], {
+  ...CLIENTS,
+  service: serviceWith(TINY_PAGES),
+});
 
 /** Bugs in the upkeep of a service's indexes, and in their reads. */
 export const INDEX_BUGS: readonly Bug[] = [
@@ -65,6 +69,7 @@ export const INDEX_BUGS: readonly Bug[] = [
     },
     'indexed-rows-are-not-recorded': {
       what: 'A live query does not run again when one of its rows changes in a field without an index',
+      seed: 3,
       marks: { 'records-indexed-row': 'undefined' },
     },
   }),
@@ -117,6 +122,18 @@ export const INDEX_BUGS: readonly Bug[] = [
       seed: 8,
       marks: { 'records-missing-secret': 'undefined' },
       symptom: /^live-queries-follow.*keeps/,
+    },
+  }),
+  ...bugsFor(withLists, /^lists-agree/, {
+    'list-joins-stale-pages': {
+      what: 'A live list joins pages from two connections',
+      seed: 16,
+      marks: { 'list-has-stale-page': 'pages.some(({ store }) => store.getSnapshot().isLoading)' },
+    },
+    'list-ignores-an-overflow': {
+      what: 'A live list has a gap after a page that no longer reaches its end',
+      seed: 2,
+      marks: { 'list-has-overflow': '-1' },
     },
   }),
   ...bugsFor(withEdits, /^unique-values-stay-unique.*of another row/, {

@@ -9,6 +9,7 @@ import { apiOf, hasServiceApi, identityOf } from '../api.ts';
 import type { Deployment } from '../deployment.ts';
 import { DEFINITIONS } from './draws.ts';
 import { decodeSecret, describe, type IndexedReplicas } from './indexed-replicas.ts';
+import { Lists } from './lists.ts';
 import { dropKey, findIndex } from './logged-indexes.ts';
 import { upgradeAll, waitForIndexes } from './recovery.ts';
 import { Answer, answerByScan, answerOfIndex, type Read } from './scan.ts';
@@ -41,6 +42,7 @@ export const INDEX_WORKLOAD: Workload = {
     'page between two cursors',
     ...['after', 'before'].map((each) => `page with a filter ${each} a cursor`),
     'page that stops without a row',
+    'list of three filtered pages',
     'page that refuses its opaque cursor',
     'result that outlasts a write',
     'added to a filled map',
@@ -102,12 +104,14 @@ class CardUsers implements RunningWorkload {
   readonly #cluster: Cluster;
   readonly #deployment: Deployment;
   readonly #indexes: IndexedReplicas;
+  readonly #lists: Lists;
   readonly #followers = new Set<{ readonly app: App; readonly read: Read; answer: string | null }>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#deployment = cluster.deployment as Deployment;
     this.#indexes = this.#deployment.indexes as IndexedReplicas;
+    this.#lists = new Lists(cluster, this.#indexes);
     this.#indexes.onStep = () => this.#interfere();
   }
 
@@ -121,6 +125,7 @@ class CardUsers implements RunningWorkload {
         () => this.#call(app),
       ),
       app.runThroughOutages('live-queries-follow', this.#follow(app)),
+      this.#lists.run(app),
     ]);
   }
 
@@ -166,6 +171,7 @@ class CardUsers implements RunningWorkload {
         ? null
         : `${describe('live query', stale.read)} of ${stale.app.id} ends with ${stale.answer}`;
     });
+    await this.#lists.waitForFinalRows();
   }
 
   /**
