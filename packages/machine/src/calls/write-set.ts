@@ -66,7 +66,8 @@ export class WriteSet extends HandlerScope {
 
   /** Encodes the input of a task, which its row holds as bytes. */
   encodeInput(value: unknown): Uint8Array {
-    return /* mark: task-input-order */ (this.isActivated ? orderedInputCodec : inputCodec).encode(value);
+    const codec = /* mark: task-input-order */ this.isActivated ? orderedInputCodec : inputCodec;
+    return codec.encode(value);
   }
 
   override encode(value: unknown, map: string, key: string): string {
