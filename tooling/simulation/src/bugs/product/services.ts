@@ -186,6 +186,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     },
     'attempt-starts-after-deadline': {
       what: 'An attempt starts however long its claim has taken, so the next leader opens the rate too early',
+      seed: 4,
       marks: { 'start-deadline': '0' },
     },
     'concurrency-is-exceeded': {
