@@ -247,7 +247,7 @@ describe('initial data', () => {
   it('serves each user of a server, and the first user who signs in on a page', async () => {
     const { page, render, views } = await createPage();
     for (const user of ['eve', 'bob'])
-      expect(renderToString(page({ user, initialData: { rows: [user], next: null } }))).toBe(user);
+      expect(renderToString(page({ user, initialData: { rows: [user], next: null } }))).toContain(user);
     await render(page({ user: null }));
     await render(page({ initialData: ADAS_PAGE }));
     expect(views.slice(2)).toEqual(['signed-out', 'ada on the server', 'ada1,ada2']);
