@@ -91,7 +91,7 @@ export const INDEX_BUGS: readonly Bug[] = [
     },
     'rejected-rows-are-not-recorded': {
       what: 'A live page does not run again when a row that its filter has rejected starts to match',
-      seed: 10,
+      seed: 24,
       marks: {
         'reads-candidate':
           '((stored) => accepts?.([entry.rowKey, decodeStored(stored)]) === false ? stored : readStoredRow(access, layout, entry))(readStoredRow({ scope: { store: access.scope.store } }, layout, entry))',
@@ -174,7 +174,7 @@ export const INDEX_BUGS: readonly Bug[] = [
   ...bugsFor(archiveSeed('rollback', serviceWith()), /^indexes-(equal-scans|recover)/, {
     'restore-stamps-stale-indexes': {
       what: 'A restore stamps indexes that an older leader has bypassed',
-      seed: 10,
+      seed: 12,
       file: 'packages/cli/src/dump/index-stamp.ts',
       find: 'trust.holds(stamp, old.cluster)',
       replace: 'stamp !== undefined',
