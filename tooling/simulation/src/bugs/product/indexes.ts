@@ -139,7 +139,7 @@ export const INDEX_BUGS: readonly Bug[] = [
   ...bugsFor(withEdits, /^unique-values-stay-unique.*of another row/, {
     'one-duplicate-passes': {
       what: 'A unique index refuses only the third row with the same values',
-      marks: { 'unique-count': '(count(parts) - 1)' },
+      marks: { 'unique-count': '(count(parts) > 2)' },
     },
     'only-declared-uniqueness-is-enforced': {
       what: 'A leader enforces only the uniqueness that its own code declares',
