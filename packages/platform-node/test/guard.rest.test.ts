@@ -49,7 +49,13 @@ const COMPILE = `const varint = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...var
     writeSync(1, results.join(' ') + (isCompiled ? ' after compiling' : ' while compiling'));
     process.kill(process.pid, 'SIGKILL');
   };`;
-const BUSY_FLAGS = ['--no-liftoff', '--no-wasm-lazy-compilation', '--v8-pool-size=1'];
+const BUSY_FLAGS = [
+  '--no-liftoff',
+  '--no-wasm-lazy-compilation',
+  '--v8-pool-size=1',
+  // A loop whose function waits for the optimizer checks for a termination only after seconds, also in `vm`.
+  '--no-concurrent-recompilation',
+];
 
 /** Returns the output of a program that has a ready `guard`. */
 function run(program: string, ...flags: string[]): { stdout: string; stderr: string } {

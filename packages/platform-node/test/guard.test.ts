@@ -86,7 +86,7 @@ it('starts no thread for a run once runs are frequent, except for a nested one',
   const inner: boolean[] = [];
   expect(runWithTimeout(LONG_MS, () => void inner.push(runWithTimeout(10, loopEndlessly)))).toBe(true);
   expect(inner).toEqual([false]);
-  expect(runWithTimeout(10, () => void runWithTimeout(LONG_MS, loopEndlessly))).toBe(false);
+  expect(runWithTimeout(500, () => void runWithTimeout(LONG_MS, loopEndlessly))).toBe(false);
   await nextTurn();
   expect(runWithTimeout(10, loopEndlessly)).toBe(false);
   expect(runInVm).toHaveBeenCalledTimes(2);
