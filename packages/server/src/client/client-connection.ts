@@ -20,7 +20,7 @@ import { withSortedKeys } from '@smalti/machine/internal';
 import { catchUpHint, usesKeyspace } from '@smalti/node/internal';
 import { transferMs } from '../shares/costs.ts';
 import { hideException } from '../shares/holder-privacy.ts';
-import type { ReplyAccount, ReplyHolder } from '../shares/reply-budget.ts';
+import { FREE_BYTES, type ReplyAccount, type ReplyHolder } from '../shares/reply-budget.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { toCallError } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
@@ -138,6 +138,10 @@ export class ClientConnection implements Outbox, ReplyHolder {
     return this.#inputBytes + this.#calls.waitingBytes;
   }
 
+  get hasUnsentReplies(): boolean {
+    return this.account.unsent >= FREE_BYTES;
+  }
+
   /** The size of the writes that have started and not settled. */
   get startedBytes(): number {
     return this.#tenant.used.callBytes;
@@ -165,7 +169,9 @@ export class ClientConnection implements Outbox, ReplyHolder {
     return !this.allowsReply(Number.POSITIVE_INFINITY);
   }
 
-  readonly hasRoom = (resume: () => void): boolean => this.account.admit(Number.POSITIVE_INFINITY, resume);
+  get hasRoom(): ReplyAccount['hasRoom'] {
+    return this.account.hasRoom;
+  }
 
   allowsReply(bytes: number): boolean {
     return this.account.admit(bytes, this.#resume);

@@ -17,6 +17,14 @@ export interface FrameIntakeDeps {
   sendFrame(): void;
 }
 
+/** The calls of a connection that have arrived, and not settled. */
+export interface ArrivedCalls {
+  readonly waitingBytes: number;
+  readonly startedBytes: number;
+  /** True if the client has replies to read. Otherwise its calls wait only for the node. */
+  readonly hasUnsentReplies: boolean;
+}
+
 /**
  * Lets the large frames of all clients take turns. `ws` buffers a whole frame, so many clients that write at
  * once would otherwise fill the memory, be disconnected, and send the same frames again.
@@ -27,7 +35,10 @@ export class FrameIntake {
   #partialBytes = 0;
   #progressAt = 0;
   #waitingBytes = 0;
-  #startedBytes = 0;
+  /** The bytes of the calls that wait for the client to read. Only these can make a connection stall. */
+  #blockedBytes = 0;
+  /** The bytes of the calls that wait for the node. */
+  #reservedBytes = 0;
   #hasRoom = false;
   /** Null unless the socket is paused. */
   #pauseTimer: Timer | null = null;
@@ -51,7 +62,7 @@ export class FrameIntake {
     if (this.#partialBytes - this.#progressAt <= FREE_FRAME_BYTES) return;
     this.#progressAt = this.#partialBytes;
     if (this.#hasRoom) this.#deps.account.recordProgress();
-    else if (this.#deps.account.admit(Number.POSITIVE_INFINITY, this.#onRoom)) this.#takeRoom();
+    else if (this.#deps.account.hasRoom(this.#onRoom)) this.#takeRoom();
     else if (!this.isPaused) {
       this.#keepClientWaiting();
       this.#deps.pauseChanged();
@@ -67,22 +78,18 @@ export class FrameIntake {
   }
 
   /** Records the size of the calls that have arrived. They keep their room until they have settled. */
-  update({
-    waitingBytes,
-    startedBytes,
-  }: {
-    readonly waitingBytes: number;
-    readonly startedBytes: number;
-  }): void {
+  update({ waitingBytes, startedBytes, hasUnsentReplies }: ArrivedCalls): void {
     if (waitingBytes < this.#waitingBytes) this.#deps.account.recordProgress();
     this.#waitingBytes = waitingBytes;
-    this.#startedBytes = startedBytes > FREE_FRAME_BYTES ? startedBytes : 0;
+    this.#blockedBytes = hasUnsentReplies ? waitingBytes : 0;
+    const bytes = waitingBytes - this.#blockedBytes + startedBytes;
+    this.#reservedBytes = bytes > FREE_FRAME_BYTES ? bytes : 0;
     this.#charge();
   }
 
   #charge(): void {
     const { account, maxFrameBytes } = this.#deps;
-    account.update(this.#waitingBytes + (this.#hasRoom ? maxFrameBytes : 0), this.#startedBytes);
+    account.update(this.#blockedBytes + (this.#hasRoom ? maxFrameBytes : 0), this.#reservedBytes);
   }
 
   readonly #onRoom = (): void => {

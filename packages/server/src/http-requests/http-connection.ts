@@ -32,9 +32,6 @@ export class HttpConnection implements ReplyHolder {
     return this.#closing.signal;
   }
 
-  /** The gate for the queries of a service: see `Asker.hasRoom`. */
-  readonly hasRoom = (resume: () => void): boolean => this.account.admit(Number.POSITIVE_INFINITY, resume);
-
   /** Must be called before each request. */
   begin(response: ServerResponse, subject: string | null): void {
     this.subject = subject;

@@ -103,7 +103,7 @@ async function runQuery(
   { context, hooks, tenant, call, options }: AcceptedCall,
 ): Promise<Answer> {
   const handle = handleOf(context, await awaitGroup(service));
-  const { signal, hasRoom } = context.get('connection');
+  const { signal, account } = context.get('connection');
   const { ageMs } = await handle.query(READ_BARRIER, parseConsistency(context), { ...options, signal });
   if (ageMs !== null) setHeader(context, 'smalti-age-ms', String(ageMs));
   return await new Promise((resolve, reject) =>
@@ -119,7 +119,7 @@ async function runQuery(
           });
       },
       // An operator's query never waits for the budget.
-      { source: handle, signal, hasRoom: tenant && hasRoom },
+      { source: handle, signal, hasRoom: tenant && account.hasRoom },
     ),
   );
 }

@@ -96,6 +96,9 @@ export class ReplyAccount implements MemoryHolder {
     return false;
   }
 
+  /** Is {@link admit} for a reply of unknown size. It is the gate for the queries of a service. */
+  readonly hasRoom = (wake: () => void): boolean => this.admit(Number.POSITIVE_INFINITY, wake);
+
   /** Records the bytes that the connection holds now. This may close any connection. */
   update(unsent: number, reserved = 0): void {
     if (!this.isClosed && (unsent !== this.unsent || reserved !== this.reserved))
@@ -269,14 +272,13 @@ export class ReplyBudget {
     for (const account of accounts) if (account.unsent >= FREE_BYTES) account.idleChecks++;
     const stalled = accounts.filter(({ idleChecks }) => idleChecks >= STALL_CHECKS);
     const waiting = [...this.#queue].filter((account) => !this.#hasRoomFor(account));
-    if (waiting.length > 0) {
-      this.#closeDownTo(stalled, this.#bytes);
-      // The other unfinished updates may be waiting for this one.
+    if (waiting.length > 0) this.#closeDownTo(stalled, this.#bytes);
+    // The other unfinished updates wait for the first.
+    if (waiting.some(({ reserved }) => reserved > 0))
       this.#closeDownTo(
         stalled.filter((account) => account === this.#firstReserving),
         0,
       );
-    }
     for (const subject of new Set(waiting.map(({ holder }) => holder.subject))) {
       const own = subject === null ? [] : stalled.filter((account) => account.subject === subject);
       this.#closeDownTo(own, SUBJECT_LIMIT * this.#bytes);

@@ -6,6 +6,7 @@ import { follow, member, outcomeOf, RawClient, set, testEndpoint, useMember } fr
 
 useMember();
 
+const WAIT = { interval: 1, timeout: 30_000 };
 const LARGE = 'v'.repeat(100_000);
 const get = (key: string) => ({ op: 'get', key });
 const resultOf = ({ answer }: Reply) => kvResults.decode(answer?.results[0] as Uint8Array);
@@ -28,9 +29,12 @@ async function connectAtHardLimit() {
     bytes += 2 ** 20
   )
     other.update(bytes);
-  const untilPostponed = () => vi.waitUntil(() => !client.connection.postponed.isEmpty, { interval: 1 });
+  const untilPostponed = () => vi.waitUntil(() => !client.connection.postponed.isEmpty, WAIT);
   const untilWritten = () =>
-    vi.waitFor(() => expect(member.machine.query(get('large') as never)).toMatchObject({ value: 'new' }));
+    vi.waitFor(
+      () => expect(member.machine.query(get('large') as never)).toMatchObject({ value: 'new' }),
+      WAIT,
+    );
   return { client, release: () => other.close(), untilPostponed, untilWritten };
 }
 

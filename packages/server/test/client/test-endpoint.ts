@@ -7,7 +7,7 @@ import {
   type Reply,
 } from '@smalti/client/internal';
 import { Observers } from '@smalti/collections/internal/backend';
-import { SmaltiError, silentLogger, type TicketClaims, type TicketGrants } from '@smalti/core';
+import { type Clock, SmaltiError, silentLogger, type TicketClaims, type TicketGrants } from '@smalti/core';
 import { Access, openMember } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { beforeAll, onTestFinished } from 'vitest';
@@ -36,7 +36,7 @@ export function ticketFor(grants: TicketGrants, claims: Partial<TicketClaims> = 
 }
 
 /** Returns an endpoint without sockets. The test sets its wall clock, which starts at 0. */
-export function testEndpoint(): ClientContext & { wallMs: number } {
+export function testEndpoint(observerClock: Clock = nodeClock): ClientContext & { wallMs: number } {
   const access = new Access([PASSWORD]);
   access.tickets = {
     descriptor: { name: 'json', version: '1.0.0', contract: 'ticket-validator', contractVersion: 1 },
@@ -65,7 +65,7 @@ export function testEndpoint(): ClientContext & { wallMs: number } {
     serviceHooks: null,
     observers: new Observers({
       machine: member.machine,
-      clock: nodeClock,
+      clock: observerClock,
       random: nodeRandom,
       time: () => member.group.time,
     }),

@@ -1,12 +1,18 @@
 import { encodePlain } from '@smalti/client/internal';
 import { kvResults } from '@smalti/keyspace/internal';
+import { nodeClock } from '@smalti/platform-node';
 import { expect, it } from 'vitest';
 import { member, RawClient, testEndpoint, ticketFor, useMember } from './test-endpoint.ts';
 
 useMember();
 
 it('a job wakes one client that has stated a demand, and every client that has not or may not', async () => {
-  const endpoint = testEndpoint();
+  // No time passes, so the woken worker is never passed over.
+  const endpoint = testEndpoint({
+    ...nodeClock,
+    now: () => 0,
+    setTimer: (ms, fire) => (ms > 0 ? { cancel() {} } : nodeClock.setTimer(0, fire)),
+  });
   const observe = async (credit: number | null, ticket?: string) => {
     const client = await RawClient.connect(ticket, endpoint);
     const { id } = await client.ask({ observe: encodePlain({ op: 'jobs', name: 'q', after: '1', dead: 0 }) });

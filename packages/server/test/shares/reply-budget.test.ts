@@ -1,5 +1,6 @@
 import { silentLogger } from '@smalti/core';
 import { describe, expect, it, vi } from 'vitest';
+import { FREE_FRAME_BYTES, FrameIntake } from '../../src/client/frame-intake.ts';
 import {
   FREE_BYTES,
   MAX_TURN_BYTES,
@@ -13,7 +14,7 @@ const MIB = 1024 * 1024;
 const BUDGET = 16 * MIB;
 const UNKNOWN = Number.POSITIVE_INFINITY;
 
-function createBudget() {
+function createBudget(maxUnsentBytes = MAX_UNSENT_BYTES) {
   const timers = new Map<() => void, number>();
   const setTimer = (delayMs: number, fire: () => void) => {
     timers.set(fire, delayMs);
@@ -24,7 +25,13 @@ function createBudget() {
   };
   const logger = { ...silentLogger, warn: vi.fn() };
   const gateway = { isShortOfMemory: false };
-  const budget = new ReplyBudget({ clock: { now: () => 0, setTimer }, logger, gateway, bytes: BUDGET });
+  const budget = new ReplyBudget({
+    clock: { now: () => 0, setTimer },
+    logger,
+    gateway,
+    bytes: BUDGET,
+    maxUnsentBytes,
+  });
   const closed: string[] = [];
   const served: string[] = [];
 
@@ -149,6 +156,15 @@ describe('a stalled connection', () => {
     expect([closed, served]).toEqual([['ada'], ['waiting']]);
   });
 
+  it('keeps its unfinished update if only other replies wait', () => {
+    const { open, closed, check } = createBudget();
+    open('slow').update(FREE_BYTES, MIB);
+    open('busy').update(0, 2 * BUDGET);
+    open('waiting').reply(MIB);
+    check(STALL_CHECKS);
+    expect(closed).toEqual([]);
+  });
+
   it('is closed when the other unfinished updates wait for its own', () => {
     const { open, closed, served, check } = createBudget();
     open('oldest').update(FREE_BYTES, MIB);
@@ -177,4 +193,41 @@ it('replies that cannot wait close the largest connection at the ceiling', () =>
   open('largest', 3 * BUDGET);
   open('other', BUDGET + 1);
   expect([closed, budget.usedBytes]).toEqual([['largest'], BUDGET + 1]);
+});
+
+describe('while a large frame waits for room', () => {
+  function pauseBehindWriters(hasUnsentReplies: boolean) {
+    const harness = createBudget(Number.POSITIVE_INFINITY);
+    const openIntake = (client: string, waitingBytes: number) => {
+      const intake = new FrameIntake({
+        account: harness.open(client),
+        clock: { setTimer: () => ({ cancel() {} }) },
+        maxFrameBytes: 4 * MIB,
+        pauseChanged() {},
+        sendFrame() {},
+      });
+      intake.update({ waitingBytes, startedBytes: 0, hasUnsentReplies });
+      return intake;
+    };
+    const writer = openIntake('writer', 2 * BUDGET);
+    const paused = openIntake('paused', MIB);
+    paused.received(FREE_FRAME_BYTES + 1);
+    expect(paused.isPaused).toBe(true);
+    return { ...harness, writer, paused };
+  }
+
+  it('calls that wait for the node close no connection, and the frame goes on when they have settled', () => {
+    const { writer, paused, closed, check, nextTurn } = pauseBehindWriters(false);
+    check(2 * STALL_CHECKS);
+    writer.update({ waitingBytes: 0, startedBytes: 0, hasUnsentReplies: false });
+    nextTurn();
+    expect([closed, paused.isPaused]).toEqual([[], false]);
+  });
+
+  it('a connection is closed if its calls wait because it does not read', () => {
+    const { closed, check, open } = pauseBehindWriters(true);
+    open('other').reply(MIB);
+    check(STALL_CHECKS);
+    expect(closed).toEqual(['writer']);
+  });
 });
