@@ -155,7 +155,10 @@ export class ClientEndpoint {
         return socket.bufferedAmount;
       },
       send: (frame, written) => {
-        socket.send(frame, written);
+        socket.send(frame, () => {
+          written();
+          this.#updateMemoryUse(client);
+        });
         this.#updateMemoryUse(client);
         if (connection.isOpen) clearTimeout(deadline);
       },

@@ -82,8 +82,8 @@ export class FrameIntake {
     if (waitingBytes < this.#waitingBytes) this.#deps.account.recordProgress();
     this.#waitingBytes = waitingBytes;
     this.#blockedBytes = hasUnsentReplies ? waitingBytes : 0;
-    const bytes = waitingBytes - this.#blockedBytes + startedBytes;
-    this.#reservedBytes = bytes > FREE_FRAME_BYTES ? bytes : 0;
+    this.#reservedBytes =
+      waitingBytes - this.#blockedBytes + (startedBytes > FREE_FRAME_BYTES ? startedBytes : 0);
     this.#charge();
   }
 
