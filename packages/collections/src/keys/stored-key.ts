@@ -139,12 +139,13 @@ export class StoredKey {
    * Runs a command whose result is the number of changes that it made.
    * @param and further steps to apply in the same log entry.
    */
-  async change(command: KvPlainCommand, options: CallOptions, and: readonly KvStep[] = []): Promise<Changed> {
-    const steps = [command, ...and];
-    const all = and.length === 0 ? command : ({ op: 'transaction', conditions: [], steps } as const);
-    const { result, at } = await this.execute(all, options);
-    const results = result.kind === 'results' ? result.results : [result];
-    const [changed = 0] = results.map((each) => integerOf(throwIfError(each, this.where)));
+  async change(command: KvPlainCommand, options: CallOptions, and?: readonly KvStep[]): Promise<Changed> {
+    const all: KvCommand = and?.length
+      ? { op: 'transaction', conditions: [], steps: [command, ...and] }
+      : command;
+    const { result, at } = await this.client.execute(all, this.callOf(options, CALL_OPTIONS));
+    const count = (each: KvResult): number => integerOf(throwIfError(each, this.where));
+    const changed = result.kind === 'results' ? (result.results.map(count)[0] ?? 0) : count(result);
     return { at: at.index, changed: changed > 0 };
   }
 

@@ -1,4 +1,5 @@
 import type { Clock, SmaltiError, StateMachine } from '@smalti/core';
+import { InFlightMap } from '@smalti/core-internal';
 import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
 import { READ_BARRIER } from '@smalti/keyspace/internal';
 import { processHeap } from '@smalti/platform-node/internal';
@@ -41,7 +42,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
   /** The pub/sub messages that are held back until earlier writes have settled. */
   readonly #heldMessages = new Set<Promise<unknown>>();
   /** The writes of the ordered queue that have not settled. */
-  readonly #pendingWrites = new Set<Promise<unknown>>();
+  readonly #pendingWrites = new InFlightMap<Promise<unknown>, true>();
 
   constructor(
     group: Group<Command, Query, Result>,
@@ -88,8 +89,8 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     if (priority === 'renewal')
       return /* mark: renewal-lane */ this.#renewalQueue.execute(command, options, true);
     const write = this.#orderedQueue.execute(command, options, priority === 'completion');
-    const forget = (): void => void this.#pendingWrites.delete(write);
-    this.#pendingWrites.add(write);
+    const forget = (): void => this.#pendingWrites.delete(write);
+    this.#pendingWrites.set(write, true);
     write.then(forget, forget);
     return write;
   }
@@ -140,7 +141,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
    * progress, and for at most {@link MAX_FLUSH_MS}.
    */
   flush(): Promise<void> {
-    const pending = [...this.#pendingWrites, ...this.#heldMessages];
+    const pending = [...this.#pendingWrites.keys(), ...this.#heldMessages];
     let left = pending.length;
     if (left === 0) return Promise.resolve();
     const clock = this.#clock;

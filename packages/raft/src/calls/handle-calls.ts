@@ -14,8 +14,8 @@ export interface OrderedRead {
   confirmed: boolean;
   done: boolean;
   /** Queries the state machine and passes the result to the caller. */
-  readonly answer: () => void;
-  readonly fail: (error: SmaltiError) => void;
+  answer(): void;
+  fail(error: SmaltiError): void;
 }
 
 /** A number of calls, and the bytes of their commands. */

@@ -1,5 +1,6 @@
 import { type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
+import { InFlightMap } from '@smalti/core-internal';
 import { callAbortedError, readTimedOut } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupContext } from '../context/context.ts';
@@ -7,13 +8,56 @@ import type { Admission } from './admission.ts';
 import { Deadlines } from './deadlines.ts';
 import type { HandleCalls, OrderedRead } from './handle-calls.ts';
 
-/** A strong read that has not been answered. */
-interface Read extends OrderedRead {
+/**
+ * A strong read that has not been answered. It is no object literal, because after a burst of reads V8 would
+ * allocate each later literal in the old generation, where it keeps its callbacks and result alive.
+ */
+class Read implements OrderedRead {
+  number = 0;
+  writesBefore = 0;
+  confirmed = false;
+  done = false;
+  /** The index that the leader has confirmed; null until then. */
+  awaitedIndex: Index | null = null;
+  unlisten: (() => void) | null = null;
   readonly calls: HandleCalls;
   readonly deadline: number;
-  /** The index that the leader has confirmed; null until then. */
-  awaitedIndex: Index | null;
-  unlisten: (() => void) | null;
+  readonly #onAnswer: () => void;
+  readonly #onFailure: (error: SmaltiError) => void;
+  readonly #release: (read: Read) => void;
+
+  constructor(
+    calls: HandleCalls,
+    deadline: number,
+    onAnswer: () => void,
+    onFailure: (error: SmaltiError) => void,
+    release: (read: Read) => void,
+  ) {
+    this.calls = calls;
+    this.deadline = deadline;
+    this.#onAnswer = onAnswer;
+    this.#onFailure = onFailure;
+    this.#release = release;
+  }
+
+  answer(): void {
+    if (this.#finish()) this.#onAnswer();
+  }
+
+  fail(error: SmaltiError): void {
+    if (!this.#finish()) return;
+    this.#onFailure(error);
+    // Later reads of the same handle were waiting for this one.
+    this.calls.answerReadyReads();
+  }
+
+  #finish(): boolean {
+    if (this.done) return false;
+    this.done = true;
+    this.#release(this);
+    this.unlisten?.();
+    return true;
+  }
 }
 
 /** The number of finished reads that may accumulate before a list is swept. */
@@ -40,11 +84,7 @@ export class Reads {
   #awaitingApply: { index: Index; reads: Read[] }[] = [];
   #sweepAtLength = SWEEP_THRESHOLD;
   #lastRequestId = 0;
-  /**
-   * Replaced whenever it is empty. V8 links each outgrown table of a `Set` to its successor, so one table in
-   * the old generation would keep all later tables, and the reads in them, from dying young.
-   */
-  #pending = new Set<Read>();
+  readonly #pending = new InFlightMap<Read, true>();
   /** True after a failure, until `release` allows a retry. */
   #isPaused = false;
 
@@ -58,7 +98,7 @@ export class Reads {
     this.#requestReadIndex = ask;
     this.#deadlines = new Deadlines(
       context.platform.clock,
-      () => this.#pending,
+      () => this.#pending.keys(),
       (read) => read.fail(readTimedOut(this.#describeWait(read), context.offlineReason())),
     );
   }
@@ -85,35 +125,9 @@ export class Reads {
   ): void {
     if (options.signal?.aborted) throw callAbortedError('none');
     this.#admission.admitRead(calls.pending);
-    const finish = (read: Read): boolean => {
-      if (read.done) return false;
-      read.done = true;
-      this.#pending.delete(read);
-      if (this.#pending.size === 0) this.#pending = new Set();
-      this.#admission.releaseRead(calls.pending);
-      read.unlisten?.();
-      return true;
-    };
-    const read: Read = {
-      number: 0,
-      writesBefore: 0,
-      confirmed: false,
-      done: false,
-      calls,
-      answer: () => {
-        if (finish(read)) answer();
-      },
-      fail: (error) => {
-        if (!finish(read)) return;
-        fail(error);
-        // Later reads of the same handle were waiting for this one.
-        calls.answerReadyReads();
-      },
-      deadline: this.#deadlines.deadlineAfter(options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS),
-      awaitedIndex: null,
-      unlisten: null,
-    };
-    this.#pending.add(read);
+    const deadline = this.#deadlines.deadlineAfter(options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
+    const read = new Read(calls, deadline, answer, fail, this.#release);
+    this.#pending.set(read, true);
     const { signal } = options;
     if (signal !== undefined) read.unlisten = onAbort([signal], () => read.fail(callAbortedError('none')));
     calls.registerRead(read);
@@ -123,6 +137,11 @@ export class Reads {
     this.#waiting.push(read);
     this.#context.wake();
   }
+
+  readonly #release = (read: Read): void => {
+    this.#pending.delete(read);
+    this.#admission.releaseRead(read.calls.pending);
+  };
 
   /** Sends one ReadIndex request for all waiting reads. Called at the end of each event loop turn. */
   flush(): void {
@@ -173,7 +192,7 @@ export class Reads {
   }
 
   failAll(make: () => SmaltiError): void {
-    const all = [...this.#pending];
+    const all = [...this.#pending.keys()];
     this.#waiting = [];
     this.#inFlight.clear();
     this.#awaitingApply = [];
