@@ -54,3 +54,28 @@ it('each step of the change can be rolled back, and every node always answers co
   await fill();
   await deploy(switched, added, switched, removed, switched, removed);
 }, 60_000);
+
+it('no step loses a field that it does not change, or the price of a row without euros', async () => {
+  const editor = defineService({
+    name: 'example.com/prices',
+    state: { items: mapOf<object>() },
+    commands: { put: ({ items }, [key, row]: [string, object]) => items.set(key, row) },
+    queries: { all: ({ items }) => Object.fromEntries(items.scan()) },
+  });
+  await using cluster = await testCluster({ machine: editor, nodes: 1 });
+  for (const key of ['filled', 'added', 'removed'])
+    await cluster.node('n1').commands.put([key, { euros: 1, title: key }]);
+  await cluster.node('n1').commands.put(['converted', { cents: 500 }]);
+
+  const { commands } = await cluster.restart('n1', { machine: added });
+  await commands.fill('');
+  await commands.setPrice({ key: 'added', cents: 200 });
+  await (await cluster.restart('n1', { machine: removed })).commands.setPrice({ key: 'removed', cents: 300 });
+
+  expect(await (await cluster.restart('n1', { machine: editor })).queries.all()).toEqual({
+    filled: { euros: 1, cents: 100, title: 'filled' },
+    added: { euros: 2, cents: 200, title: 'added' },
+    removed: { cents: 300, title: 'removed' },
+    converted: { cents: 500 },
+  });
+});

@@ -6,13 +6,14 @@ type Price = { key: string; cents: number };
 const name = 'example.com/prices';
 const rows = mapOf<{ euros?: number; cents?: number }>();
 const items = rows.index('byEuros', ['euros']).index('byCents', ['cents']);
-const setBoth = ({ items }: State, { key, cents }: Price) => items.set(key, { euros: cents / 100, cents });
+const setBoth = ({ items }: State, { key, cents }: Price) =>
+  items.set(key, { ...items.get(key), euros: cents / 100, cents });
 
-/** Converts every row, because the old code may have left an outdated `cents`. */
+/** Converts every row that has `euros`, because the old code may have left an outdated `cents`. */
 function fill({ items }: State, from: string, { schedule }: ServiceContext): void {
   const batch = [...items.scan({ from, limit: 101 })];
-  for (const [key, { euros = 0 }] of batch.slice(0, 100))
-    items.set(key, { euros, cents: Math.round(euros * 100) });
+  for (const [key, row] of batch.slice(0, 100))
+    if (row.euros !== undefined) items.set(key, { ...row, cents: Math.round(row.euros * 100) });
   if (batch[100] !== undefined) schedule('fill', 0, 'fill', batch[100][0]);
 }
 
@@ -45,7 +46,12 @@ export const switched = defineService({
 export const removed = defineService({
   name,
   state: { items: rows.index('byCents', ['cents']) },
-  commands: { setPrice: ({ items }, { key, cents }: Price) => items.set(key, { cents }) },
+  commands: {
+    setPrice({ items }, { key, cents }: Price) {
+      const { euros: _, ...rest } = items.get(key) ?? {};
+      items.set(key, { ...rest, cents });
+    },
+  },
   queries: {
     cheapest: ({ items }) =>
       items.by.byCents
