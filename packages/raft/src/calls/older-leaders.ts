@@ -1,8 +1,10 @@
 import type { MemberKey } from '@smalti/core';
-import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import type { InputSorter } from '@smalti/core-internal';
 import { decodeEnvelope, encodeEnvelope } from '../formats/command-envelope.ts';
 import type { Bonds } from '../peers/bonds.ts';
+
+/** A leader reads inputs with unsorted keys from this peer protocol on. */
+const UNSORTED_KEYS_PROTOCOL = 6;
 
 /** Returns envelopes in a form that this leader reads. */
 export type AdaptEnvelopes = (leader: MemberKey, envelopes: Uint8Array[]) => Uint8Array[];
@@ -17,7 +19,7 @@ export function adaptForOlderLeaders(
 ): AdaptEnvelopes {
   return (leader, envelopes) => {
     const protocol = /* mark: leader-protocol */ bonds.get(leader)?.protocol ?? 0;
-    if (sortInput === undefined || protocol >= NEWEST_ACTIVATION) return envelopes;
+    if (sortInput === undefined || protocol >= UNSORTED_KEYS_PROTOCOL) return envelopes;
     return envelopes.map((bytes) => {
       const envelope = decodeEnvelope(bytes);
       return 'command' in envelope
