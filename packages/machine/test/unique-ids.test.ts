@@ -4,9 +4,9 @@ import { createIdSource } from '../src/calls/unique-ids.ts';
 import { defineService } from '../src/index.ts';
 import { ServiceReplica } from './service-replica.ts';
 
-const randomOf = (value: number) => ({
-  next: () => value,
-  bytes: (length: number) => new Uint8Array(length),
+const randomOf = (byte: number) => ({
+  next: () => expect.unreachable('an id must reveal no output of the generator behind context.random'),
+  bytes: (length: number) => new Uint8Array(length).fill(byte),
 });
 const sourceAt = (time: number, index: number, random = 0) =>
   createIdSource({ time, at: cursor(1, index) } as ApplyContext, randomOf(random));
@@ -19,13 +19,13 @@ describe('the ids of a service', () => {
       commands: { two: (_state, _input: undefined, { id }) => [id(), id()] },
     });
     expect(new ServiceReplica(service).round(service.command('two', undefined))).toEqual([
-      ['0000000070000000000100000900000', '0000000070000000000100001900000'],
+      ['0000000070000000000100000000000', '0000000070000000000100001000000'],
     ]);
   });
 
   it('sort in the order of their creation, also where a number gains a digit', () => {
     const ids = [
-      ...Array.from({ length: 40 }, sourceAt(35, 35, 1 - Number.EPSILON)),
+      ...Array.from({ length: 40 }, sourceAt(35, 35, 255)),
       sourceAt(35.5, 36)(),
       sourceAt(36, 37)(),
       sourceAt(Date.UTC(4999, 0), Number.MAX_SAFE_INTEGER)(),
@@ -35,6 +35,6 @@ describe('the ids of a service', () => {
   });
 
   it('differ when a restored group passes the same time and index again', () => {
-    expect(sourceAt(1000, 5, 0.1)()).not.toBe(sourceAt(1000, 5, 0.2)());
+    expect(sourceAt(1000, 5, 1)()).not.toBe(sourceAt(1000, 5, 2)());
   });
 });

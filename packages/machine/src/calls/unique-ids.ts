@@ -19,7 +19,12 @@ export function createIdSource({ time, at }: ApplyContext, random: Random): () =
     toDigits(time, TIME_DIGITS) +
     toDigits(at.index, INDEX_DIGITS) +
     toDigits(/* mark: id-count */ count++, COUNT_DIGITS) +
-    toDigits(random.next() * RADIX ** RANDOM_DIGITS, RANDOM_DIGITS);
+    toDigits(drawFraction(random) * RADIX ** RANDOM_DIGITS, RANDOM_DIGITS);
+}
+
+/** Ids are published, and outputs of `random.next` would let their readers predict `context.random`. */
+function drawFraction(random: Random): number {
+  return random.bytes(4).reduce((fraction, byte) => (fraction + byte) / 256, 0);
 }
 
 function toDigits(value: number, width: number): string {

@@ -241,15 +241,15 @@ export class Repetitions {
     return listed;
   }
 
-  /**
-   * Creates the task of the row's next occurrence, and drops the oldest failed ones. Returns false if pending
-   * tasks leave no room.
-   */
   /** Release 0.8.0 reads only sorted keys, so an input gets its declared order after the activation. */
   #toStored(declared: DeclaredRepetition): DeclaredRepetition {
     return this.#isActivated ? declared : { ...declared, input: withSortedKeys(declared.input) };
   }
 
+  /**
+   * Creates the task of the row's next occurrence, and drops the oldest failed ones. Returns false if pending
+   * tasks leave no room.
+   */
   #addTask(name: string, { next, input }: RepetitionRow, dueAt: number, context: ApplyContext): boolean {
     const key = occurrenceKey(name, next as Occurrence);
     const earlier = this.#tasks.withPrefix(`${REPEAT_MAP}/${name}/`);
