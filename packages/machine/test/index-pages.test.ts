@@ -89,6 +89,15 @@ describe('a filtered page', () => {
     await fc.assert(property, { seed: 1, numRuns: often(100, 2500) });
   });
 
+  it.each([false, true])(
+    'names no rejected row in the plain previous of a full page (reverse: %s)',
+    (reverse) => {
+      const replica = new Notes('x.x.x', { hasPlainCursors: true });
+      const [afterFirst, afterSecond] = [1, 2].map((limit) => replica.shown({ limit, reverse }).next);
+      expect(replica.shown({ limit: 1, reverse, before: afterSecond }).previous).toBe(afterFirst);
+    },
+  );
+
   it('passes the key to the filter', () => {
     expect(new Notes('xxx').answer(notes.query('byKey', '1'))).toMatchObject({ rows: [['1', { rank: 1 }]] });
   });

@@ -176,9 +176,9 @@ export interface IndexRange<V, Value> {
   /**
    * Returns one page of the pairs. Its cursors lead to the pages on both sides.
    *
-   * A [cursor](docs/reference/services.md#cursors) is encrypted, lies between two rows, and stays valid if
-   * they are deleted. The call is rejected with the reason `invalid-input` if a cursor is malformed, or
-   * belongs to another index or to other values of `where`.
+   * A [cursor](docs/reference/services.md#cursors) lies between two rows, and stays valid if they are
+   * deleted. From the activation on, it is encrypted. The call is rejected with the reason `invalid-input` if
+   * a cursor is malformed, or belongs to another index or to other values of `where`.
    */
   page(options: IndexPageOptions<Value, V>): IndexPage<V>;
   /** Returns the number of rows without reading them. */

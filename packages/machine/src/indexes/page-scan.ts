@@ -35,7 +35,10 @@ export interface PageScan {
   readonly accepts: ((row: Row) => boolean) | undefined;
 }
 
-/** The neighbours between which a page stops, in the order of its scan. */
+/**
+ * The entries between which a page stops, in the order of its scan. Only rejected rows lie between them. A
+ * plain cursor reveals one of the two, so both have passed the filter, unless a bound has stopped the scan.
+ */
 export type PageStop = readonly [last: Entry, following: Entry];
 
 export interface ScannedPage {
@@ -53,9 +56,9 @@ export function scanPage(access: IndexAccess, layout: Layout, scan: PageScan): S
   let requested = maxRows + 1;
   let entries = readEntries(access, layout, range, isDescending, requested);
   const rows: Row[] = [];
-  const stopAfter = (last: number): ScannedPage => ({
+  const stopAfter = (last: number, following = last + 1): ScannedPage => ({
     rows,
-    stop: [entries[last] as Entry, entries[last + 1] as Entry],
+    stop: [entries[last] as Entry, entries[following] as Entry],
   });
   let [bytes, rejectedBytes, lastAccepted] = [0, 0, -1];
   for (let at = 0; ; at++) {
@@ -73,7 +76,7 @@ export function scanPage(access: IndexAccess, layout: Layout, scan: PageScan): S
     const stored = /* mark: reads-candidate */ readStoredRow(access, layout, entry);
     const row: Row = [decodeText(entry.rowKey), decodeStored(stored)];
     if (accepts?.(row) === false) rejectedBytes += entry.rowKey.length + stored.length;
-    else if (isFull) return stopAfter(lastAccepted);
+    else if (isFull) return stopAfter(lastAccepted, at);
     else {
       rows.push(row);
       bytes += entry.rowKey.length + stored.length;
