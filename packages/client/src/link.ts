@@ -189,6 +189,10 @@ export class Link {
     return this.#subjectController.signal;
   }
 
+  get principal(): string {
+    return this.#principal;
+  }
+
   /** The reason why no call or subscription can begin; undefined if they can. */
   get endReason(): SmaltiError | undefined {
     return this.ended.reason ?? this.subjectEnded.reason;

@@ -116,6 +116,11 @@ export function subjectEndedOf(client: object): AbortSignal {
   return (connections.get(client) as Connection).link.subjectEnded;
 }
 
+/** Returns the issuer and the subject of the client's ticket, as one string. It is empty without a ticket. */
+export function principalOf(client: object): string {
+  return (connections.get(client) as Connection).link.principal;
+}
+
 /** Creates and shares the stores of one client. */
 class ServiceStores {
   readonly #connection: Connection;

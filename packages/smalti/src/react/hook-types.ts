@@ -18,6 +18,7 @@ export type SmaltiProviderProps = {
       /**
        * Any id of the signed-in user; null or undefined if there is none. When it changes, the provider
        * closes the client and mounts its children anew, so that no state of one user reaches the next.
+       * It is not checked against the ticket.
        */
       readonly user: string | null | undefined;
       /**
@@ -34,7 +35,8 @@ export interface LiveOptions<Result> {
   /**
    * The result of the same query on the server, with the input of the component's first render. The hook
    * returns it on the server, and in the browser until the first live result or error, or until the input
-   * changes. Once a user has signed out or been replaced, it is ignored until the page is loaded again.
+   * changes. Once a user has signed out or been replaced, or any error has closed a client for good, it is
+   * ignored until the page is loaded again.
    */
   readonly initialData?: Result | undefined;
 }
@@ -64,8 +66,8 @@ export interface ReactHooks<Commands, Queries> {
   /** Returns the provider's client, with which a component sends commands. */
   readonly useClient: () => ClientState<ServiceClient<Commands, Queries>>;
   /**
-   * Returns the newest result or error of a live query. Inputs are compared by value, and components with
-   * equal inputs share one subscription.
+   * Returns the newest result or error of a live query. Inputs are compared by value, including the order of
+   * their keys, and components with equal inputs share one subscription.
    */
   readonly useLive: <Name extends keyof PublicCommands<Queries>>(
     name: Name,

@@ -110,7 +110,13 @@ export function createHooksWith<Commands, Queries>(connect: Connect): ReactHooks
     const isInitial =
       firstQuery !== null && snapshot.isLoading && compareBytes(firstQuery, encodeQuery(name, input)) === 0;
     if (firstQuery !== null && !isInitial) setFirstQuery(null);
-    return { snapshot, isInitial: isInitial && history.hasOnly(user) };
+    // A server's history is empty, and a late part of the page must hydrate as the server has rendered it.
+    const hasOnlyUser = useSyncExternalStore(
+      NO_STORE.subscribe,
+      () => history.hasOnly(user),
+      () => true,
+    );
+    return { snapshot, isInitial: isInitial && hasOnlyUser };
   }
 
   function useLive(name: string, input: unknown, { initialData }: LiveOptions<unknown> = {}) {

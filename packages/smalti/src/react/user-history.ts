@@ -13,7 +13,7 @@ export class UserHistory {
     this.#firstUser ??= user;
   }
 
-  /** Must be called when the client has found that its user is gone. */
+  /** Must be called when an error has ended a client, because its user may be gone. */
   end(): void {
     this.#hasEnded = true;
   }

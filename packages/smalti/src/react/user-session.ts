@@ -1,5 +1,5 @@
 import type { ConnectOptions, ServiceClient } from '@smalti/client';
-import { subjectEndedOf } from '@smalti/client/internal';
+import { principalOf, subjectEndedOf } from '@smalti/client/internal';
 import { onAbort, SmaltiError } from '@smalti/core';
 
 export type AnyClient = ServiceClient<unknown, unknown>;
@@ -26,6 +26,8 @@ export class UserSession {
   readonly #initialState: SessionState;
   readonly #listeners = new Set<() => void>();
   #state: SessionState;
+  /** A client notices only its own change of subject, so the session remembers that of its first client. */
+  #firstPrincipal = '';
 
   constructor(user: string | null, options: SessionOptions) {
     const isSignedOut = user === null && options.ticket !== undefined;
@@ -71,6 +73,9 @@ export class UserSession {
       const client = await connect(addresses, options);
       onAbort([signal], () => void client.close());
       if (signal.aborted) return;
+      const principal = principalOf(client);
+      this.#firstPrincipal ||= principal;
+      if (principal !== '' && principal !== this.#firstPrincipal) return end(subjectChangedError());
       this.#setState({ client });
       onAbort([subjectEndedOf(client)], (reason) => end(reason as SmaltiError));
     };
@@ -92,6 +97,12 @@ export class UserSession {
     this.#state = state;
     for (const listener of this.#listeners) listener();
   }
+}
+
+function subjectChangedError(): SmaltiError {
+  const text =
+    'the ticket has another subject than the first ticket of SmaltiProvider: pass the id of the user who is now signed in, or load the page again';
+  return new SmaltiError('DENIED', text, { details: { reason: 'subject-changed' } });
 }
 
 function signedOutError(why: string): SmaltiError {

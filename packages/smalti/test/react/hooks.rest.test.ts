@@ -13,6 +13,7 @@ import { notes } from './notes.ts';
 type Types = NonNullable<typeof notes.types>;
 interface PageProps {
   readonly user?: string | null;
+  readonly address?: string;
   readonly folder?: string;
   readonly initialData?: ListPage<string>;
 }
@@ -79,9 +80,9 @@ async function createPage() {
     if (view !== views.at(-1)) views.push(view);
     return view;
   }
-  function inProvider(children: ReactNode, user: string | null = 'ada'): ReactNode {
+  function inProvider(children: ReactNode, user: string | null = 'ada', address = 'n1'): ReactNode {
     // The array and the function are new at each render.
-    const addresses = ['n1'];
+    const addresses = [address];
     function ticket(): string | null {
       if (login.isDown) throw new Error('503');
       return login.subject && `${login.subject}:${cluster.now + TICKET_LIFE_MS}`;
@@ -89,7 +90,7 @@ async function createPage() {
     const provider = createElement(hooks.SmaltiProvider, { addresses, user, ticket }, children);
     return createElement(StrictMode, null, provider);
   }
-  const page = (props: PageProps = {}) => inProvider(createElement(Notes, props), props.user);
+  const page = (props: PageProps = {}) => inProvider(createElement(Notes, props), props.user, props.address);
 
   const container = document.createElement('main');
   let root: Root | undefined;
@@ -231,6 +232,17 @@ describe("a user's rows", () => {
     await render(page({ initialData: ADAS_PAGE }));
     expect(views.slice(3)).toEqual(['loading', 'bob1']);
   });
+
+  it('come back from other addresses, but not with the ticket of somebody else', async () => {
+    const { page, render, login, views, states } = await createPage();
+    await render(page());
+    await render(page({ address: 'n2' }));
+    expect(views.splice(0).at(-1)).toBe('ada1,ada2');
+    login.subject = 'bob';
+    for (const address of ['n3', 'n4']) await render(page({ address }));
+    expect(views).not.toContain('bob1');
+    expect([views.at(-1), states()]).toEqual(['subject-changed', Array(4).fill('closed')]);
+  });
 });
 
 describe('initial data', () => {
@@ -253,10 +265,16 @@ describe('initial data', () => {
     expect(views.slice(2)).toEqual(['signed-out', 'ada on the server', 'ada1,ada2']);
   });
 
-  it('hydrates in a part of the page that arrives after the client has newer rows', async () => {
-    const { hooks, inProvider, hydrate, settle, container } = await createPage();
-    const Count = () =>
-      createElement('p', null, hooks.useLive('count', { folder: 'inbox' }, { initialData: 0 }).data);
+  it.each([
+    ['has newer rows', null, '5'],
+    ['was refused', new SmaltiError('DENIED', 'refused'), 'DENIED'],
+  ])('hydrates in a part of the page that arrives after the client %s', async (_, failure, text) => {
+    const { hooks, inProvider, hydrate, settle, container, connections } = await createPage();
+    connections.failure = failure;
+    function Count(): ReactNode {
+      const { data, error } = hooks.useLive('count', { folder: 'inbox' }, { initialData: 0 });
+      return createElement('p', null, data ?? error?.code);
+    }
     const page = (Late: React.FC) =>
       inProvider(
         createElement(
@@ -270,9 +288,9 @@ describe('initial data', () => {
     container.innerHTML = renderToString(page(Count));
     await hydrate(page(React.lazy(() => code.promise)));
     await settle();
-    expect(container.textContent).toBe('50');
+    expect(container.textContent).toBe(`${text}0`);
     await act(async () => code.resolve({ default: Count }));
-    expect(container.textContent).toBe('55');
+    expect(container.textContent).toBe(text + text);
   });
 
   it('never stands for another input, and does not return', async () => {
