@@ -35,7 +35,7 @@ export interface LiveOptions<Result> {
   /**
    * The result of the same query on the server, with the input of the component's first render. The hook
    * returns it on the server, and in the browser until the first live result or error, or until the input
-   * changes. Once a user has signed out or been replaced, or any error has closed a client for good, it is
+   * changes. Once the provider's `user` has changed, or any error has closed a client for good, it is
    * ignored until the page is loaded again.
    */
   readonly initialData?: Result | undefined;

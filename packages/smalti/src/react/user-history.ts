@@ -4,13 +4,17 @@
  * Only effects write to a history, so a server shares nothing between its requests.
  */
 export class UserHistory {
-  #firstUser: string | null = null;
+  /** Undefined until a provider has mounted. */
+  #firstUser: string | null | undefined;
   #hasEnded = false;
 
-  /** Must be called when a provider has mounted. A page may start without a user. */
+  /**
+   * Must be called when a provider has mounted. Null counts as a user, because the server may have rendered
+   * the page for a session that has ended since.
+   */
   add(user: string | null): void {
-    if (!this.hasOnly(user)) this.#hasEnded = true;
-    this.#firstUser ??= user;
+    if (this.hasOnly(user)) this.#firstUser = user;
+    else this.end();
   }
 
   /** Must be called when an error has ended a client, because its user may be gone. */
@@ -19,6 +23,6 @@ export class UserHistory {
   }
 
   hasOnly(user: string | null): boolean {
-    return !this.#hasEnded && (this.#firstUser === null || this.#firstUser === user);
+    return !this.#hasEnded && (this.#firstUser === undefined || this.#firstUser === user);
   }
 }

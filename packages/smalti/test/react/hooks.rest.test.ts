@@ -256,13 +256,14 @@ describe('initial data', () => {
     expect(views).toEqual(['ada on the server', 'ada1,ada2']);
   });
 
-  it('serves each user of a server, and the first user who signs in on a page', async () => {
-    const { page, render, views } = await createPage();
+  it('serves each user of a server, but not a user who signs in on a page that started without one', async () => {
+    const { page, render, login, views } = await createPage();
     for (const user of ['eve', 'bob'])
       expect(renderToString(page({ user, initialData: { rows: [user], next: null } }))).toContain(user);
-    await render(page({ user: null }));
-    await render(page({ initialData: ADAS_PAGE }));
-    expect(views.slice(2)).toEqual(['signed-out', 'ada on the server', 'ada1,ada2']);
+    await render(page({ user: null, initialData: ADAS_PAGE }));
+    login.subject = 'bob';
+    await render(page({ user: 'bob', initialData: ADAS_PAGE }));
+    expect(views.slice(2)).toEqual(['signed-out', 'loading', 'bob1']);
   });
 
   it.each([
