@@ -30,7 +30,9 @@ const PINNED_SEEDS = [
  * feature. That includes the seeds beyond its search, which were picked for their measured processor time.
  */
 const CHOSEN_SEEDS = [35330, 38349, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 6229, 20353];
-const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
+/** No plan guarantees that a lock is held at a close. This short run has only locks, and closes its app. */
+const LOCK_AT_CLOSE_SEED = 83129;
+const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS, LOCK_AT_CLOSE_SEED];
 /** Together, these seeds reach every situation of the service's workload, and of slow loads. */
 const SERVICE_SEEDS = [
   'service-333',
