@@ -27,9 +27,9 @@ export const library = defineService({
     },
     expire: {
       internal: true,
-      run({ loans }, book: string, { at, schedule }) {
+      run({ loans }, book: string, { id, schedule }) {
         loans.delete(book);
-        schedule(`announce/${at.index}`, 0, 'announce', book);
+        schedule(`announce/${id()}`, 0, 'announce', book);
       },
     },
   },

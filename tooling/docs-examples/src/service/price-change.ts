@@ -6,6 +6,7 @@ type Price = { key: string; cents: number };
 const name = 'example.com/prices';
 const rows = mapOf<{ euros?: number; cents?: number }>();
 const items = rows.index('byEuros', ['euros']).index('byCents', ['cents']);
+const keysOf = (entries: [string, unknown][]) => entries.map(([key]) => key);
 const setBoth = ({ items }: State, { key, cents }: Price) =>
   items.set(key, { ...items.get(key), euros: cents / 100, cents });
 
@@ -21,26 +22,14 @@ export const added = defineService({
   name,
   state: { items },
   commands: { setPrice: setBoth, fill: { internal: true, run: fill } },
-  queries: {
-    cheapest: ({ items }) =>
-      items.by.byEuros
-        .where()
-        .list({ limit: 3 })
-        .map(([key]) => key),
-  },
+  queries: { cheapest: ({ items }) => keysOf(items.by.byEuros.where().list({ limit: 3 })) },
 });
 
 export const switched = defineService({
   name,
   state: { items },
   commands: { setPrice: setBoth },
-  queries: {
-    cheapest: ({ items }) =>
-      items.by.byCents
-        .where()
-        .list({ limit: 3 })
-        .map(([key]) => key),
-  },
+  queries: { cheapest: ({ items }) => keysOf(items.by.byCents.where().list({ limit: 3 })) },
 });
 
 export const removed = defineService({
@@ -52,11 +41,5 @@ export const removed = defineService({
       items.set(key, { ...rest, cents });
     },
   },
-  queries: {
-    cheapest: ({ items }) =>
-      items.by.byCents
-        .where()
-        .list({ limit: 3 })
-        .map(([key]) => key),
-  },
+  queries: { cheapest: ({ items }) => keysOf(items.by.byCents.where().list({ limit: 3 })) },
 });
