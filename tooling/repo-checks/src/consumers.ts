@@ -78,6 +78,9 @@ function install(root: string, { folder, manifest }: Package, modules: string): 
   for (const name of Object.keys(manifest.dependencies ?? {})) {
     if (!name.startsWith('@smalti/')) link(join(from, 'node_modules'), name, modules);
   }
+  // A program that uses React has installed its types.
+  if (manifest.peerDependencies?.react !== undefined)
+    link(join(from, 'node_modules'), '@types/react', modules);
 }
 
 function link(from: string, name: string, modules: string): void {

@@ -101,7 +101,7 @@ function parseCatalogs(settings: string): Repository['catalogs'] {
 }
 
 function parseVersions(lines: string): ReadonlyMap<string, string> {
-  const found = lines.matchAll(/^ +"?([^"#: ]+)"?: (\S+)$/gm);
+  const found = lines.matchAll(/^ +"?([^"#: ]+)"?: (\S.*)$/gm);
   return new Map([...found].map(([, name = '', version = '']) => [name, version]));
 }
 
