@@ -26,8 +26,8 @@ export const READ_BUGS: readonly Bug[] = [
       what: 'H20: A read that was not confirmed in time counts as pending forever',
       seed: 4,
       file: 'packages/raft/src/calls/reads.ts',
-      find: '      this.#pending.delete(read);\n',
-      replace: '      if (read.confirmed) this.#pending.delete(read);\n',
+      find: '    this.#pending.delete(read);\n',
+      replace: '    if (read.confirmed) this.#pending.delete(read);\n',
     },
   }),
   ...bugsFor(simulate, /^an answer is no older than its reported age:/, {
