@@ -23,7 +23,10 @@ import { FrameIntake } from './frame-intake.ts';
 const HELLO_TIMEOUT_MS = 10_000;
 /** A socket is destroyed if its client has not completed the close after this time. */
 const CLOSE_TIMEOUT_MS = 5_000;
-/** The unread messages and small unfinished frames of all clients may take this share of the heap limit. */
+/**
+ * The unread messages and small unfinished frames of all clients may take this share of the heap limit. The
+ * budget for frames has the same size.
+ */
 const HEAP_SHARE = 1 / 8;
 const MEMORY_WARNING =
   'closing client connections: their unread messages and unfinished requests together exceed an eighth of the heap limit';
@@ -103,6 +106,7 @@ export class ClientEndpoint {
       clock: processClock,
       logger,
       gateway: service.gateway,
+      bytes: Math.floor(processHeap.limit * HEAP_SHARE),
       maxUnsentBytes: Number.POSITIVE_INFINITY,
     });
     const maxFragments = Math.ceil(maxPayload / MIN_FRAGMENT_BYTES);

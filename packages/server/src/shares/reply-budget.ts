@@ -6,8 +6,11 @@ import { type NodeService, processHeap } from '@smalti/node/internal';
 import { Evictor, type MemoryHolder, totalHeld } from './client-memory.ts';
 import { processClock } from './process-clock.ts';
 
-/** The budget is this share of the heap limit. The other limits are multiples of the budget. */
-const HEAP_SHARE = 1 / 8;
+/**
+ * The budget is this share of the heap limit. The other limits are multiples of the budget. Sent replies stay
+ * in memory until they are collected, so the process needs a few times as much.
+ */
+const HEAP_SHARE = 1 / 16;
 /** A connection without unsent replies may produce one until this multiple of the budget is used. */
 const HARD_LIMIT = 2;
 /** Ticket holders stop earlier, so that they cannot hold up the other clients. */
@@ -46,7 +49,7 @@ export interface ReplyBudgetDeps {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly logger: Logger;
   readonly gateway: { readonly isShortOfMemory: boolean };
-  /** The budget. Default: an eighth of the heap limit. */
+  /** The budget. Default: a sixteenth of the heap limit. */
   readonly bytes?: number;
   /** The limit of one connection while the budget is not used up. Default: {@link MAX_UNSENT_BYTES}. */
   readonly maxUnsentBytes?: number;
