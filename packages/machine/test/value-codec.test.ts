@@ -293,3 +293,8 @@ describe('the encoding that keeps the order of keys', () => {
     expect(toHex(withSortedKeys(bytes('0d0201620001')))).toBe('0d0201620001');
   });
 });
+
+it('a stored value of several megabytes, which is converted in chunks, comes back unchanged', () => {
+  const bytes = new Uint8Array(2_500_000).map((_, i) => i % 251);
+  expect(Buffer.compare(decodeStored(encodeStored(bytes)) as Uint8Array, bytes)).toBe(0);
+});

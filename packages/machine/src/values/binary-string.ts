@@ -5,6 +5,11 @@ import { latin1Of, writeLatin1 } from '@smalti/keyspace/internal/wire';
 
 /** The number of characters that one call of `String.fromCharCode` receives, which must fit on the stack. */
 const CHUNK_LENGTH = 4096;
+/**
+ * Node.js keeps a string outside the heap if it decodes more than about a megabyte at once. The guard against
+ * a command that fills the heap would not see such strings.
+ */
+const CHUNK_BYTES = 1_000_000;
 const NON_ASCII = /[\u0080-\uffff]/;
 /** Up to this length, a string is built faster without native code. */
 const MAX_SHORT_LENGTH = 16;
@@ -30,11 +35,15 @@ export function fromCharCodes(units: Uint8Array | Uint16Array, from = 0, to = un
     for (let i = 0; i < length; i++) codes[i] = units[from + i] as number;
     return String.fromCharCode.apply(null, codes);
   }
-  if (units.BYTES_PER_ELEMENT === 1) return latin1Of(units as Uint8Array, from, to);
-  if (length <= CHUNK_LENGTH) return Reflect.apply(String.fromCharCode, null, units.subarray(from, to));
+  const isBytes = units.BYTES_PER_ELEMENT === 1;
+  const chunkLength = isBytes ? CHUNK_BYTES : CHUNK_LENGTH;
+  if (length <= chunkLength)
+    return isBytes
+      ? latin1Of(units as Uint8Array, from, to)
+      : Reflect.apply(String.fromCharCode, null, units.subarray(from, to));
   const chunks: string[] = [];
-  for (let at = from; at < to; at += CHUNK_LENGTH)
-    chunks.push(fromCharCodes(units, at, Math.min(to, at + CHUNK_LENGTH)));
+  for (let at = from; at < to; at += chunkLength)
+    chunks.push(fromCharCodes(units, at, Math.min(to, at + chunkLength)));
   return chunks.join('');
 }
 
