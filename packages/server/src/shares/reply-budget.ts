@@ -2,6 +2,7 @@
 // The size of a reply is unknown when its read starts, and thousands of reads can pass one read barrier. So a
 // connection asks its account just before it encodes or copies a reply, and postpones that work if it must.
 import type { Clock, Logger, Timer } from '@smalti/core';
+import { MAX_ANSWER_BYTES } from '@smalti/keyspace/internal';
 import { type NodeService, processHeap } from '@smalti/node/internal';
 import { Evictor, type MemoryHolder, totalHeld } from './client-memory.ts';
 import { processClock } from './process-clock.ts';
@@ -217,7 +218,8 @@ export class ReplyBudget {
     else if (account.holder.keepsOldData) this.#scheduleCheck();
     if (reserved > 0) this.#reserving.add(account);
     else this.#reserving.delete(account);
-    const ceiling = CEILING * this.#bytes;
+    // With a small heap, the largest reply that the hard limit admits must still fit.
+    const ceiling = Math.max(CEILING * this.#bytes, HARD_LIMIT * this.#bytes + MAX_ANSWER_BYTES);
     while (this.#usedBytes > ceiling && this.#evictor.closeLargest(this.#accounts, ceiling));
     if (!hasFreed) return;
     if (account.waiters.size > 0 && !account.isClosed) this.#queue.add(account);

@@ -1,10 +1,12 @@
 import { silentLogger } from '@smalti/core';
+import { MAX_ANSWER_BYTES } from '@smalti/keyspace/internal';
 import { describe, expect, it, vi } from 'vitest';
 import { FREE_FRAME_BYTES, FrameIntake } from '../../src/client/frame-intake.ts';
 import {
   FREE_BYTES,
   MAX_TURN_BYTES,
   MAX_UNSENT_BYTES,
+  type ReplyAccount,
   ReplyBudget,
   STALL_CHECK_MS,
   STALL_CHECKS,
@@ -61,6 +63,15 @@ function createBudget(maxUnsentBytes = MAX_UNSENT_BYTES) {
   }
   return { budget, open, closed, served, logger, gateway, timers, nextTurn, check };
 }
+
+const createIntake = (account: ReplyAccount) =>
+  new FrameIntake({
+    account,
+    clock: { setTimer: () => ({ cancel() {} }) },
+    maxFrameBytes: 4 * MIB,
+    pauseChanged() {},
+    sendFrame() {},
+  });
 
 describe('a connection may produce a large reply', () => {
   it.each([
@@ -190,22 +201,29 @@ describe('a stalled connection', () => {
 
 it('replies that cannot wait close the largest connection at the ceiling', () => {
   const { budget, open, closed } = createBudget();
-  open('largest', 3 * BUDGET);
+  open('largest', 5 * BUDGET);
   open('other', BUDGET + 1);
   expect([closed, budget.usedBytes]).toEqual([['largest'], BUDGET + 1]);
+});
+
+it('the largest result closes nothing if it is admitted just below the hard limit', () => {
+  const { open, closed, served } = createBudget();
+  open('other', 2 * BUDGET - 1);
+  open('reader').reply(MAX_ANSWER_BYTES);
+  expect([served, closed]).toEqual([['reader'], []]);
+});
+
+it('small calls that wait for the node count in the budget for frames', () => {
+  const { budget, open } = createBudget(Number.POSITIVE_INFINITY);
+  createIntake(open('writer')).update({ waitingBytes: 100, startedBytes: 0, hasUnsentReplies: false });
+  expect(budget.usedBytes).toBe(100);
 });
 
 describe('while a large frame waits for room', () => {
   function pauseBehindWriters(hasUnsentReplies: boolean) {
     const harness = createBudget(Number.POSITIVE_INFINITY);
     const openIntake = (client: string, waitingBytes: number) => {
-      const intake = new FrameIntake({
-        account: harness.open(client),
-        clock: { setTimer: () => ({ cancel() {} }) },
-        maxFrameBytes: 4 * MIB,
-        pauseChanged() {},
-        sendFrame() {},
-      });
+      const intake = createIntake(harness.open(client));
       intake.update({ waitingBytes, startedBytes: 0, hasUnsentReplies });
       return intake;
     };
