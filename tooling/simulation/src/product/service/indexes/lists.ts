@@ -1,3 +1,4 @@
+import type { RejectCommand, SmaltiError } from '@smalti/core';
 import type { LiveList, LiveStore } from 'smalti/client';
 import type { App } from '../../app.ts';
 import type { Cluster } from '../../cluster.ts';
@@ -63,7 +64,8 @@ export class Lists {
 
   #check(app: App, list: OpenList): void {
     const [{ world }, { read }, { history }] = [this.#cluster, list, this.#indexes.log];
-    const { data } = list.store.getSnapshot();
+    const { data, error } = list.store.getSnapshot();
+    if (error !== undefined && app.isOpen && !isListError(error)) void app.attempt(Promise.reject(error));
     if (data === undefined) return;
     while (list.revision < history.length && !matches(data, read, history[list.revision] as Row[]))
       list.revision++;
@@ -75,6 +77,12 @@ export class Lists {
     else if (read.filter !== undefined && data.rows.length > 2 * (read.limit as number))
       world.count('index list of three filtered pages');
   }
+}
+
+/** A list may show these errors besides those of an outage. A burst of writes can exhaust its reloads. */
+function isListError({ code, message, cause }: SmaltiError): boolean {
+  if (code === 'BAD_OPTION') return message.includes('does not end its page at until');
+  return code === 'REJECTED' && (cause as RejectCommand | undefined)?.reason === 'index-not-ready';
 }
 
 /** A list that can load more rows must equal the start of a scan, and any other list all of it. */

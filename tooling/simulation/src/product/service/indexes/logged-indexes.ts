@@ -96,7 +96,7 @@ export class LoggedIndexes {
     this.#countProgress(command);
     if (command.reason !== undefined) this.#checkRejection(command, `${term} ${index}`);
     else if (leader.isOlderRelease) this.#countOlderWrite(before, after);
-    else if (after !== before && !isOnlySecret(command)) {
+    else if (after !== before && !isOnlySecret(command, before, after)) {
       this.#checkCatalog(before, after, leader, index);
       this.#checkUniqueness(before, after, leader, index);
     }
@@ -195,9 +195,12 @@ export function findDeclared(declarations: readonly Declaration[], fields: Field
   return declarations.find((each) => `${each.fields}` === `${fields}`);
 }
 
-/** A command that writes no card need not add its leader's indexes, even if it is the first. */
-function isOnlySecret({ keys = [] }: LoggedWrites): boolean {
-  return keys.some(([key]) => key === SECRET_KEY) && !keys.some(([key]) => key === STAMP_KEY);
+/**
+ * Returns true if an entry with a revision writes no card, no stamp and no catalog. Such an entry need not
+ * add its leader's indexes, even if it is the first.
+ */
+function isOnlySecret({ keys = [] }: LoggedWrites, before: Revision, after: Revision): boolean {
+  return after.rows === before.rows && !keys.some(([key]) => key === STAMP_KEY || key === CATALOG_KEY);
 }
 
 /** Returns the same object if the writes concern no index. */

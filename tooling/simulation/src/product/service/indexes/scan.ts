@@ -136,7 +136,10 @@ export function areEqual(values: readonly unknown[], others: readonly unknown[])
   return values.length === others.length && values.every((each, at) => compareValues(each, others[at]) === 0);
 }
 
-/** `stop` holds the two rows between which the page stops, in the order in which it has read them. */
+/**
+ * `stop` holds the two rows between which the page stops, in the order in which it has read them. Only
+ * rejected rows lie between them.
+ */
 function pageByScan(rows: readonly Row[], read: Read): { rows: Row[]; stop: Row[] | null } {
   const { until, before, filter, limit = 1 } = read;
   const inOrder = (list: Row[]) => (before === undefined ? list : list.toReversed());
@@ -149,7 +152,7 @@ function pageByScan(rows: readonly Row[], read: Read): { rows: Row[]; stop: Row[
   const page = inOrder(accepted.slice(0, maxRows));
   if (accepted.length <= maxRows && reached.length === all.length) return { rows: page, stop: null };
   const at = all.indexOf((accepted[maxRows - 1] ?? lastRejected) as Row);
-  return { rows: page, stop: all.slice(at, at + 2) };
+  return { rows: page, stop: [all[at], accepted[maxRows] ?? all[at + 1]] as Row[] };
 }
 
 export function valuesOf({ board, rank, slug, owner }: Card, fields: Fields): unknown[] {
