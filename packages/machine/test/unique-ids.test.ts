@@ -1,5 +1,5 @@
 import { type ApplyContext, cursor } from '@smalti/core';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { createIdSource } from '../src/calls/unique-ids.ts';
 import { defineService } from '../src/index.ts';
 import { ServiceReplica } from './service-replica.ts';
@@ -32,6 +32,15 @@ describe('the ids of a service', () => {
     ];
     expect([...new Set(ids)].sort()).toEqual(ids);
     for (const id of ids) expect(id).toMatch(/^[0-9a-z]{31}$/);
+  });
+
+  it('draw their random digits once in a run, and only if the handler asks for an id', () => {
+    const random = randomOf(1);
+    const bytes = vi.spyOn(random, 'bytes');
+    const id = createIdSource({ time: 0, at: cursor(1, 1) } as ApplyContext, random);
+    expect(bytes).not.toHaveBeenCalled();
+    expect(id()).not.toBe(id());
+    expect(bytes).toHaveBeenCalledOnce();
   });
 
   it('differ when a restored group passes the same time and index again', () => {

@@ -11,15 +11,20 @@ const RANDOM_DIGITS = 6;
 /**
  * Returns the function `id` for one run of a handler. The index and the count make an id unique in one log.
  * A restore repeats indexes, and also times if the group time was ahead of the clocks, so the id ends with
- * random digits.
+ * random digits. The ids of one run share them.
  */
 export function createIdSource({ time, at }: ApplyContext, random: Random): () => string {
   let count = 0;
-  return () =>
-    toDigits(time, TIME_DIGITS) +
-    toDigits(at.index, INDEX_DIGITS) +
-    toDigits(/* mark: id-count */ count++, COUNT_DIGITS) +
-    toDigits(drawFraction(random) * RADIX ** RANDOM_DIGITS, RANDOM_DIGITS);
+  let suffix: string | undefined;
+  return () => {
+    suffix ??= toDigits(drawFraction(random) * RADIX ** RANDOM_DIGITS, RANDOM_DIGITS);
+    return (
+      toDigits(time, TIME_DIGITS) +
+      toDigits(at.index, INDEX_DIGITS) +
+      toDigits(/* mark: id-count */ count++, COUNT_DIGITS) +
+      suffix
+    );
+  };
 }
 
 /** Ids are published, and outputs of `random.next` would let their readers predict `context.random`. */

@@ -129,7 +129,7 @@ export class TestService<Commands, Queries> {
           // An action may await real I/O, so its timeout needs real time.
           setTimer: (ms, fire) => realClock.setTimer(ms, fire),
         },
-        // The secret of cursors has its own generator, so that it does not shift the numbers of a seed.
+        // Ids and the secret of cursors have their own generator, so they do not shift the numbers of a seed.
         random: { next: () => ports.random.next(), bytes: (length) => secrets.bytes(length) },
         logger: hostLogger,
         watchdog: testWatchdog(),

@@ -27,10 +27,13 @@ export type SendMail = (mail: Mail, context: MailContext) => Promise<void>;
 /** Declares nothing without `send`. */
 export function declareMails(send: SendMail | undefined) {
   const commands = {
-    queueMails(_state: unknown, mails: readonly Mail[], { schedule, id }: ServiceContext): string[] {
+    queueMails(_state: unknown, mails: readonly Mail[], { schedule, id, random }: ServiceContext): string[] {
       for (const mail of mails) schedule(mail.key, mail.delayMs, 'mail', mail);
       // The count in the last of these ids has one more digit than in the one before it.
-      return Array.from({ length: 37 }, id).slice(-2);
+      const ids = Array.from({ length: 37 }, id).slice(-2);
+      // The recorded seeds of the planted bugs depend on these draws.
+      Array.from({ length: 36 }, random);
+      return ids;
     },
     cancelMail: (_state: unknown, key: string, { cancel }: ServiceContext): boolean => cancel(key),
     bounce: {
