@@ -146,7 +146,7 @@ export function updateTask(
       const hasHook =
         hook !== null &&
         /* mark: hook-is-final */ backoffMs === null &&
-        scheduleHook(scope, updated, hook, context);
+        /* mark: schedules-hook */ scheduleHook(scope, updated, hook, context);
       // If the task stayed until its hook had run, an operator could retry both while the hook waits or
       // fails.
       if (hasHook && /* mark: hook-takes-over */ isUnrecoverable) tasks.delete(task.key);

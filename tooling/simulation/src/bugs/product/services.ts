@@ -211,8 +211,13 @@ export const SERVICE_BUGS: readonly Bug[] = [
       marks: { 'hook-takes-over': 'false' },
       symptom: /^failures-are-reported.*stays failed/,
     },
+    'unrecoverable-failure-lacks-its-hook': {
+      what: 'An UnrecoverableError deletes its task, but schedules no hook',
+      marks: { 'schedules-hook': '(isUnrecoverable || scheduleHook(scope, updated, hook, context))' },
+      symptom: /^failures-are-reported.*without a hook/,
+    },
     'exhausted-task-is-deleted': {
-      what: 'A task that has used up its attempts is deleted, so nobody can retry it after an outage',
+      what: 'A task that has used up its attempts is deleted, so the operator cannot retry it after an outage',
       marks: { 'hook-takes-over': 'true' },
       symptom: /^failures-are-reported.*is deleted/,
     },
@@ -245,7 +250,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
   }),
   ...bugsFor(withMails, /^ids-are-unique/, {
     'ids-lack-a-count': {
-      what: 'The ids of one command differ only by chance',
+      what: 'The ids of one command are equal',
       marks: { 'id-count': '0' },
     },
     'ids-lack-padding': {

@@ -81,12 +81,9 @@ export class Deployment {
     this.ledger = new Ledger(cluster.world);
     this.indexes = shape.indexLimits ? new IndexedReplicas(cluster, shape.indexLimits) : null;
     const giveBacks = new GiveBacks(cluster.world);
+    const log = new MailLog(cluster.world, giveBacks);
     this.mails = shape.hasMails
-      ? {
-          provider: new Provider(cluster.world, giveBacks),
-          log: new MailLog(cluster.world, giveBacks),
-          onClaim: null,
-        }
+      ? { provider: new Provider(cluster.world, giveBacks, log.failures), log, onClaim: null }
       : null;
     this.version = shape.origin === 'rolling switch' ? 2 : 1;
     this.unobserved = createService({ edition: 2, version: this.version });

@@ -12,10 +12,26 @@ export class Failures {
   readonly unreported: (TaskFailure & { readonly term: number })[] = [];
   readonly #world: World;
   readonly #failedIds = new Set<string>();
+  /** Has `TERM/ID` for each task whose latest attempt in that term has thrown. */
+  readonly #thrown = new Set<string>();
   #lastFailureTime = 0;
 
   constructor(world: World) {
     this.#world = world;
+  }
+
+  recordStart(term: number, id: string): void {
+    this.#thrown.delete(`${term}/${id}`);
+  }
+
+  recordThrow(term: number, id: string): void {
+    this.#thrown.add(`${term}/${id}`);
+  }
+
+  /** Receives an entry that deletes a task and schedules no hook. */
+  commitSuccess({ key, id }: MailRow, term: number): void {
+    if (this.#thrown.has(`${term}/${id}`))
+      this.#world.fail('failures-are-reported', `${key} has failed, but ends without a hook`);
   }
 
   /** @param row is null if the entry has deleted the task. */

@@ -22,6 +22,8 @@ export class MailLog {
   readonly #commands: Parameters<MailLog['commit']>[] = [];
   /** The row that the last claim has stored under each key. */
   readonly #claims = new Map<string, MailRow>();
+  /** The ids that another cluster has issued after the state from which this one continues. */
+  readonly #lostIds = new Set<string>();
   #lastIndex = 0;
   #lastId = '';
 
@@ -35,6 +37,7 @@ export class MailLog {
   restore(original: MailLog, index: number): void {
     for (const [command, context] of original.#commands)
       if (context.at.index <= index) this.commit(command, context);
+      else for (const id of idsOf(command)) this.#lostIds.add(id);
     this.#lastIndex = index;
   }
 
@@ -50,7 +53,7 @@ export class MailLog {
     const find = (prefix: string) => keys.find(([key]) => key.startsWith(prefix)) ?? [];
     const [mailKey, storedMail] = find(`${TASKS_PREFIX}mail `);
     const [, storedFailure] = find(`probes\0${HOOK_KEY}`);
-    if (name === 'queueMails') this.#commitIds((result ?? []) as string[]);
+    if (name === 'queueMails') this.#commitIds(idsOf({ name, result }));
     else if (storedFailure !== undefined)
       this.failures.commitHook(decode(storedFailure) as TaskFailure, at.term);
     else if (mailKey !== undefined) {
@@ -66,6 +69,7 @@ export class MailLog {
         // Without its own row, a failed task has left its error only in the input of its hook.
         const error = row === null ? storedHook && errorOfHook(storedHook) : row.error;
         if (error != null) this.failures.commitFailure(claim, row, error, time, at.term);
+        else if (row === null) this.failures.commitSuccess(claim, at.term);
       }
     }
   }
@@ -73,10 +77,15 @@ export class MailLog {
   #commitIds(ids: readonly string[]): void {
     for (const id of ids) {
       if (id <= this.#lastId) this.#world.fail('ids-are-unique', `the id ${id} follows ${this.#lastId}`);
+      if (this.#lostIds.has(id)) this.#world.fail('ids-are-unique', `the id ${id} repeats after a restore`);
       this.#lastId = id;
       this.#world.count('mail id');
     }
   }
+}
+
+function idsOf({ name, result }: LoggedCommand): readonly string[] {
+  return name === 'queueMails' ? ((result ?? []) as string[]) : [];
 }
 
 function decode(stored: string): unknown {

@@ -3,6 +3,7 @@ import type { TestNode } from 'smalti/internal';
 import type { World } from '../../world.ts';
 import { EXCEPTION_TEXT } from '../definition.ts';
 import { MAIL_OPTIONS, type Mail, type MailContext, type SendMail } from './declaration.ts';
+import type { Failures } from './failures.ts';
 import { GIVE_BACK_MS, type GiveBacks } from './give-backs.ts';
 
 export const UNRECOVERABLE_TEXT = `${EXCEPTION_TEXT} for good`;
@@ -33,13 +34,15 @@ export class Provider {
   isHealthy = false;
   readonly #world: World;
   readonly #giveBacks: GiveBacks;
+  readonly #failures: Failures;
   /** Holds all starts, in the order of their times. */
   readonly #starts: Start[] = [];
   #response = { drawnAt: -1, kind: 'accept' as (typeof RESPONSES)[number], delayMs: 0 };
 
-  constructor(world: World, giveBacks: GiveBacks) {
+  constructor(world: World, giveBacks: GiveBacks, failures: Failures) {
     this.#world = world;
     this.#giveBacks = giveBacks;
+    this.#failures = failures;
   }
 
   /** Returns the action's function for the next process of a node. */
@@ -92,6 +95,7 @@ export class Provider {
     const [{ random, sim }, { id, commands, signal, giveBack }] = [this.#world, context];
     const term = process?.member.group.status().term ?? 0;
     this.#giveBacks.recordStart(term, id);
+    this.#failures.recordStart(term, id);
     if (this.isHealthy) return;
     // Attempts that start together end together, so that one round records several failures.
     if (this.#response.drawnAt !== sim.now)
@@ -107,9 +111,11 @@ export class Provider {
       giveBack(GIVE_BACK_MS);
       this.#giveBacks.recordCall(term, id);
     }
-    if (kind === 'fail') throw new Error(EXCEPTION_TEXT);
     if (kind === 'cancel' && (await commands.cancelMail(key).catch(() => false)))
       this.#world.count('mail that fails after its cancellation');
-    if (kind === 'refuse' || kind === 'cancel') throw new UnrecoverableError(UNRECOVERABLE_TEXT);
+    if (kind !== 'fail' && kind !== 'refuse' && kind !== 'cancel') return;
+    // An aborted attempt has no result, and its successor may be running.
+    if (!signal.aborted) this.#failures.recordThrow(term, id);
+    throw kind === 'fail' ? new Error(EXCEPTION_TEXT) : new UnrecoverableError(UNRECOVERABLE_TEXT);
   }
 }
