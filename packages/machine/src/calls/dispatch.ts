@@ -2,6 +2,7 @@
 // receives a call from a client records the caller in it, and refuses internal commands. The node that runs
 // the call looks up the handler, checks the input against its schema, and encodes the result.
 import { type ByteWriter, compareBytes, RejectCommand, SmaltiError } from '@smalti/core';
+import { isThenable } from '@smalti/core/internal';
 import { type CallOrigin, type DefinedCall, ServiceReason } from '@smalti/core-internal';
 import { type CallKind, outcomeOf, parseInput } from '../declaration/call-input.ts';
 import {
@@ -148,9 +149,8 @@ export function encodeResult(result: unknown, keepsOrder = false, writer?: ByteW
 
 /** Returns true for a promise, and ignores its rejection, which would otherwise end the process. */
 export function dismissPromise(result: unknown): boolean {
-  const promise = result as Partial<PromiseLike<unknown>> | null | undefined;
-  if (typeof promise?.then !== 'function') return false;
-  promise.then(undefined, () => {});
+  if (!isThenable(result)) return false;
+  result.then(undefined, () => {});
   return true;
 }
 

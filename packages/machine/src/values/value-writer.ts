@@ -200,15 +200,17 @@ function isArrayIndex(key: string): boolean {
   return key.charCodeAt(0) <= LAST_DIGIT && DECIMAL_INTEGER.test(key) && Number(key) <= MAX_ARRAY_INDEX;
 }
 
-function sortKeys(keys: string[]): string[] {
-  if (keys.length > MAX_INSERTION_SORT_KEYS) return keys.sort();
+function sortKeys(keys: string[]): void {
+  if (keys.length > MAX_INSERTION_SORT_KEYS) {
+    keys.sort();
+    return;
+  }
   for (let i = 1; i < keys.length; i++) {
     const key = keys[i] as string;
     let at = i;
     for (; at > 0 && (keys[at - 1] as string) > key; at--) keys[at] = keys[at - 1] as string;
     keys[at] = key;
   }
-  return keys;
 }
 
 function unsupportedTypeError(type: string): TypeError {
