@@ -10,7 +10,10 @@ const [ORIGINAL_ID, REBUILT_ID] = [1, 2];
 const machine = defineService({
   name: 'example.com/ranks',
   state: { cards: mapOf<{ rank: number }>().index('byRank', ['-rank']) },
-  commands: { put: ({ cards }, rank: number) => void cards.set(`card/${rank}`, { rank }) },
+  commands: {
+    put: ({ cards }, rank: number) => void cards.set(`card/${rank}`, { rank }),
+    issue: (_state, _input: undefined, { at, id }) => ({ index: at.index, id: id() }),
+  },
   queries: {
     keys: ({ cards }) =>
       cards.by.byRank
@@ -166,8 +169,26 @@ it.each(['dump', 'backup'])('keeps a cursor valid in a %s', async (command) => {
   await using original = await open(newPath());
   for (const rank of [1, 2, 3]) await original.commands.put(rank);
   const { next } = await original.queries.page(null);
+  // A plain cursor has a dot, and would be valid without the secret.
+  expect(next).toMatch(/^[\w-]+$/);
   await smalti(command, file, ...flagsFor(original));
   await smalti('restore', file, ...newNodeFlags, '--data', data);
   await using restored = await open(data);
   expect(await restored.queries.page(next)).toEqual(await original.queries.page(next));
+});
+
+it('issues no id again that the original has issued after its backup', async () => {
+  const issue = ({ commands }: Node) => Promise.all(Array.from({ length: 20 }, () => commands.issue()));
+  const [file, data] = [newPath(), newPath()];
+  await using original = await open(newPath());
+  await original.commands.put(1);
+  await smalti('backup', file, ...flagsFor(original));
+  const lost = await issue(original);
+  await smalti('restore', file, ...newNodeFlags, '--data', data);
+  await using restored = await open(data);
+  const issued = await issue(restored);
+  const repeated = (field: 'index' | 'id') =>
+    issued.filter((each) => lost.some((other) => other[field] === each[field]));
+  expect(repeated('index')).not.toEqual([]);
+  expect(repeated('id')).toEqual([]);
 });
