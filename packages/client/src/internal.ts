@@ -12,6 +12,6 @@ export * from './protocol/frames.ts';
 export * from './protocol/limits.ts';
 export { decodePlain, encodePlain } from './protocol/plain-value.ts';
 export { decodePlaced, remoteBackend } from './remote-backend.ts';
-export { encodeQuery, principalOf, ServiceClient, subjectEndedOf } from './service-client.ts';
+export { encodeQuery, linkOf, ServiceClient } from './service-client.ts';
 export { DefinedClient, MachineClient, SmaltiClient } from './smalti-client.ts';
 export { tooManySubscriptions } from './subscriptions.ts';

@@ -15,6 +15,7 @@ import {
   type PublicCommands,
 } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
+import type { Link } from './link.ts';
 import { ListStore, type LiveList } from './list-store.ts';
 import type { ListInputOf, ListQueries, RowOf } from './list-types.ts';
 import { liveQuery } from './live-query.ts';
@@ -111,14 +112,9 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
 
 const connections = new WeakMap<object, Connection>();
 
-/** Returns a signal that aborts when the client ends, or its current subject does. */
-export function subjectEndedOf(client: object): AbortSignal {
-  return (connections.get(client) as Connection).link.subjectEnded;
-}
-
-/** Returns the issuer and the subject of the client's ticket, as one string. It is empty without a ticket. */
-export function principalOf(client: object): string {
-  return (connections.get(client) as Connection).link.principal;
+/** Returns the link of a service's client, which knows the subject of the client's ticket. */
+export function linkOf(client: object): Pick<Link, 'principal' | 'subjectEnded'> {
+  return (connections.get(client) as Connection).link;
 }
 
 /** Creates and shares the stores of one client. */

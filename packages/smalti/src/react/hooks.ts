@@ -19,8 +19,7 @@ import {
   useSyncExternalStore,
 } from 'react';
 import type { ClientState, LiveOptions, ReactHooks, SmaltiProviderProps } from './hook-types.ts';
-import { UserHistory } from './user-history.ts';
-import { type AnyClient, type Connect, type SessionState, UserSession } from './user-session.ts';
+import { type AnyClient, type Connect, type SessionState, UserHistory, UserSession } from './user-session.ts';
 
 type StoresByName<Data> = Readonly<Record<string, (input: unknown) => LiveStore<Data>>>;
 
@@ -133,6 +132,8 @@ export function createHooksWith<Commands, Queries>(connect: Connect): ReactHooks
       setIsLoadingMore(false);
       snapshot.data?.loadMore?.();
     }, [isLoadingMore, isInitial, snapshot]);
+    // The live list renders once before the effect has passed the call on.
+    if (isLoadingMore && snapshot.data?.loadMore) return snapshotOf({ ...snapshot.data, isLoadingMore });
     if (!isInitial || initialData === undefined) return snapshot;
     const loadMore = initialData.next === null ? null : () => setIsLoadingMore(true);
     return snapshotOf({ rows: initialData.rows, loadMore, isLoadingMore });

@@ -68,6 +68,8 @@ async function createPage() {
 
   /** Every text that the list has rendered, without repetitions. */
   const views: string[] = [];
+  /** The text of each render in which the list was not loading more rows. */
+  const restingViews: string[] = [];
   const last = {} as {
     list: ReturnType<typeof hooks.useList<'page'>>;
     state: ReturnType<typeof hooks.useClient>;
@@ -78,6 +80,7 @@ async function createPage() {
     const { data, error } = last.list;
     const view = data?.rows.join() ?? String(error?.details?.reason ?? error?.code ?? 'loading');
     if (view !== views.at(-1)) views.push(view);
+    if (!data?.isLoadingMore) restingViews.push(view);
     return view;
   }
   function inProvider(children: ReactNode, user: string | null = 'ada', address = 'n1'): ReactNode {
@@ -125,7 +128,7 @@ async function createPage() {
   const states = () => clients.map((client) => client.connection.state);
   return {
     ...{ cluster, add, login, connect, connections, states, hooks },
-    ...{ views, last, container, page, inProvider, render, hydrate, settle },
+    ...{ views, restingViews, last, container, page, inProvider, render, hydrate, settle },
   };
 }
 
@@ -222,7 +225,7 @@ describe("a user's rows", () => {
     expect(container.textContent).toBe('of Bob');
   });
 
-  it('go when another tab has signed in as somebody else, and the page never acts as that user', async () => {
+  it('go when another tab has signed in as another user, and the page never acts as that user', async () => {
     const { page, render, settle, login, views, states } = await createPage();
     await render(page({ initialData: ADAS_PAGE }));
     login.subject = 'bob';
@@ -233,7 +236,7 @@ describe("a user's rows", () => {
     expect(views.slice(3)).toEqual(['loading', 'bob1']);
   });
 
-  it('come back from other addresses, but not with the ticket of somebody else', async () => {
+  it('come back from other addresses, but not with the ticket of another user', async () => {
     const { page, render, login, views, states } = await createPage();
     await render(page());
     await render(page({ address: 'n2' }));
@@ -303,8 +306,8 @@ describe('initial data', () => {
     expect(views).toEqual(['ada on the server', 'ada1,ada2', 'loading', 'ada-old', 'loading', 'ada1,ada2']);
   });
 
-  it('keeps a call of loadMore until the list is live', async () => {
-    const { page, render, settle, connections, last, views } = await createPage();
+  it('keeps a call of loadMore until the list is live, and is loading until the page arrives', async () => {
+    const { page, render, settle, connections, last, views, restingViews } = await createPage();
     connections.isHeld = true;
     await render(page({ initialData: ADAS_PAGE }));
     await act(async () => last.list.data?.loadMore?.());
@@ -312,6 +315,7 @@ describe('initial data', () => {
     connections.isHeld = false;
     await settle();
     expect([views.at(-1), last.list.data?.isLoadingMore]).toEqual(['ada1,ada2,ada3,ada4', false]);
+    expect([...new Set(restingViews)]).toEqual(['ada on the server', 'ada1,ada2,ada3,ada4']);
   });
 });
 
