@@ -114,9 +114,22 @@ it('two pages book while the leader is killed', needs('linux', 'chromium'), asyn
   expect(mails()).toContainEqual(expect.stringMatching(/to Ada: booking \S+ for A1$/));
   expect(mails()).toContainEqual(expect.stringMatching(/to <b>Grace<\/b>: booking \S+ for B1$/));
   expect(mails()).toContainEqual(expect.stringContaining(`to ${loser.name}: booking ${code} for D1`));
+
+  // Both customers ask for one seat while all nodes are frozen, so the loser's page still shows it as free.
+  await example.untilStarted(4);
+  const nodes = [...new Set(example.matches(/as process (\d+)/g))]
+    .map(Number)
+    .filter((pid) => pid !== leader);
+  for (const pid of nodes) process.kill(pid, 'SIGSTOP');
+  try {
+    for (const { button } of [ada, grace]) await button('D2 free').click();
+  } finally {
+    for (const pid of nodes) process.kill(pid, 'SIGCONT');
+  }
+  const messages = () => Promise.all([ada, grace].map(({ page }) => page.locator('#message').textContent()));
+  await expect.poll(messages, { timeout: TIMEOUT_MS }).toContain('Seat D2 is taken.');
   expect(browser.pageErrors).toEqual([]);
 
-  await example.untilStarted(4);
   process.kill(example.pid, 'SIGTERM');
   expect(await example.exitCode).toBe(0);
   expect(example.matches(/exited with (\S+)/g)).toEqual(['SIGKILL', '0', '0', '0']);
