@@ -52,7 +52,7 @@ const RARE_SERVICE_SEEDS = {
   'paged-service-35': 'fault missed-wake',
   'paged-service-7002': 'service page that shows its resent command',
   'service-104': 'greedy small command with a large write',
-  'paged-service-227': 'mail hook on a later leader',
+  'paged-service-9100036': 'mail hook on a later leader',
   // All of its clients still have the old definition after the upgrade.
   'paged-service-211639225': 'fault greedy-caller',
 };

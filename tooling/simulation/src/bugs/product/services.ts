@@ -119,6 +119,12 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: 'A node keeps the caller that a client claims',
       marks: { 'verified-caller': '(call.caller || origin.caller)' },
     },
+    'switched-node-drops-caller': {
+      what: 'A node sends a call in the form of defineMachine after the switch, which drops its caller',
+      marks: {
+        'outgoing-call': '(call.caller ? toMachineCommand(this.#table, this.#attached.runs, call) : command)',
+      },
+    },
     'clients-send-writes': {
       what: 'A write set from a client is logged as it is',
       marks: { 'call-form': 'Form.call' },

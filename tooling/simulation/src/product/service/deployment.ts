@@ -256,16 +256,27 @@ export class Deployment {
     const createReplica = () => {
       const machine = this.#observeReplica(node, service(), observe);
       const hooks = serviceOf(machine) as ServiceHooks;
-      const [attach, prepare, track] = [
+      const [attach, outgoing, prepare, track] = [
         hooks.attach.bind(hooks),
+        hooks.outgoing.bind(hooks),
         hooks.prepare.bind(hooks),
         hooks.track.bind(hooks),
       ];
       const watchdog = new SimulatedWatchdog(this.#cluster.world, node.host.process);
+      let appliedVersion = (): number => 1;
       hooks.attach = (host) => {
+        appliedVersion = () => host.version();
         this.#watchdogs.set(node.id, watchdog);
         this.timeLimitMs = host.maxMs;
         attach(watchdog.install(host));
+      };
+      // Without `oldestVersion`, a restarted node is before the switch again until it has replayed its log.
+      hooks.outgoing = (command) => {
+        const sent = outgoing(command);
+        const { name, input } = command as MachineCommand;
+        if (appliedVersion() < code.version && (name === 'change' || name === 'sweep'))
+          this.ledger.allowLostCaller(orderedInputCodec.decode(input));
+        return sent;
       };
       hooks.prepare = (calls, maxBytes) => {
         for (const call of calls) if (call.mayRun) this.#recordOffer(node, call, code, watchdog);

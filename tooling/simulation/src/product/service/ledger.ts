@@ -16,7 +16,7 @@ export interface Call {
   /** The handler must receive this caller. */
   readonly caller: string | null;
   /** True if the call may pass a node that has not switched, which drops its caller. */
-  readonly mayLoseCaller: boolean;
+  mayLoseCaller: boolean;
   /** True once an error has told the caller that the call has no effect. */
   isRefused: boolean;
   committed?: Outcome;
@@ -117,6 +117,12 @@ export class Ledger {
     const call = { id: this.#calls.length, caller, mayLoseCaller, isRefused: false };
     this.#calls.push(call);
     return call;
+  }
+
+  /** Must be called when a node that has not applied the switch sends the call with this input. */
+  allowLostCaller(input: unknown): void {
+    const call = typeof input === 'number' ? this.#calls[input] : undefined;
+    if (call !== undefined) call.mayLoseCaller = true;
   }
 
   /** Forgets any run that an earlier round has left at the same position. */
