@@ -138,7 +138,9 @@ export class ListStore extends BaseStore<LiveList<unknown>> {
       results.length === this.#shown.length && results.every((each, at) => each === this.#shown[at]);
     this.#shown = results;
     this.#reloadCount = 0;
-    this.#want(0, 0);
+    // Writes may empty the list later. It then passes over empty pages, as a new list would.
+    const hasGivenUp = next !== null && countRows(results) === 0;
+    this.#want(1, hasGivenUp ? 0 : MAX_EMPTY_PAGES);
     if (isSame && this.getSnapshot().data?.isLoadingMore === false) return;
     const rows = results.flatMap((result) => result.rows);
     const data = { rows, loadMore: next === null ? null : this.#loadMore, isLoadingMore: false };

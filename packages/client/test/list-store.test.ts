@@ -189,6 +189,22 @@ describe('a live list', () => {
     expect(rows()).toEqual([220, 670]);
   });
 
+  it('follows ten empty pages, and no more, when writes have emptied the list', async () => {
+    const { nodes, rows } = await showPages(1, (nodes) => ({
+      numbers: [1_000],
+      query(input) {
+        const { rows, next } = nodes.page(input);
+        return { rows: rows.filter((each) => each === 1_000), next };
+      },
+    }));
+    await nodes.write([...tens(10), 1_000]);
+    expect(rows()).toEqual([1_000]);
+    await nodes.write([...tens(99), 1_000]);
+    await nodes.write([...tens(98), 1_000]);
+    const pinnedPages = [...nodes.inputs.values()].filter(({ until }) => until !== undefined);
+    expect([rows(), pinnedPages.length]).toEqual([[], 5 + 10]);
+  });
+
   it.each<[string, (nodes: PagingNodes, input: Input) => unknown]>([
     ['does not start its page at after', (nodes, { after: _, ...input }) => nodes.page(input)],
     [
