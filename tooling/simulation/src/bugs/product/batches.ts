@@ -39,6 +39,7 @@ export const BATCH_BUGS: readonly Bug[] = [
     },
     'destroy-strands': {
       what: 'A destroyed member stays unfinished',
+      seed: 2,
       marks: { 'destroyed-links': 'undefined' },
     },
     'deadline-strands': {
@@ -60,7 +61,7 @@ export const BATCH_BUGS: readonly Bug[] = [
   ...bugsFor(forced(['batches'], ['crash'], { clients: 2 }), /^cancelled-runs-stop:/, {
     'cancelled-run-grows': {
       what: 'A cancelled run accepts members',
-      seed: 2,
+      seed: 3,
       marks: { 'final-cancel-since': '8' },
     },
   }),

@@ -23,7 +23,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     {
       'resent-in-a-new-session': {
         what: 'The writes of an evicted session are sent again in a new one',
-        seed: 3,
+        seed: 4,
         file: CALLS_FILE,
         find: "      this.#failWithNodeError(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
         replace: '      call.lane.waiting.add(call);\n',

@@ -39,7 +39,7 @@ export const INDEX_BUGS: readonly Bug[] = [
     },
     'clear-keeps-entries': {
       what: 'The entries of a map outlive its clear()',
-      seed: 4,
+      seed: 5,
       marks: { 'clears-entries': 'null' },
     },
   }),

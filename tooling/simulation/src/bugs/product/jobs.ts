@@ -147,7 +147,7 @@ export const JOB_BUGS: readonly Bug[] = [
     },
     'queue-has-no-limit': {
       what: 'A take ignores queueConcurrency',
-      seed: 11,
+      seed: 12,
       marks: { 'queue-slots': 'count' },
       symptom: /^queue-concurrency-holds:/,
     },

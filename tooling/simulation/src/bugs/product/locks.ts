@@ -40,7 +40,7 @@ export const LOCK_BUGS: readonly Bug[] = [
       },
       'close-stops-renewals': {
         what: 'Locks are not renewed during close()',
-        seed: 3,
+        seed: 5,
         file: HELD_FILE,
         find: '    this.#checkLease();\n    if (signal.aborted) return;',
         replace: '    this.#checkLease();\n    if (signal.aborted || this.#shutdown.closing.aborted) return;',
@@ -116,7 +116,7 @@ export const LOCK_BUGS: readonly Bug[] = [
     {
       'counts-from-the-answer': {
         what: 'A holder counts its lease from the answer instead of the request',
-        seed: 2,
+        seed: 4,
         file: CLAIM_FILE,
         find: 'this.terms.where), until };',
         replace: 'this.terms.where), until: this.client.clock.now() + this.terms.ttlMs };',
@@ -160,6 +160,7 @@ export const LOCK_BUGS: readonly Bug[] = [
       },
       'timeout-frees-jobs': {
         what: 'The close timeout hands a job that still runs to the next worker at once',
+        seed: 2,
         marks: { 'rest-of-lease': '0' },
         symptom: /ran again within its lease/,
       },

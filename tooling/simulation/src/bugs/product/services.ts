@@ -267,11 +267,12 @@ export const SERVICE_BUGS: readonly Bug[] = [
   ...bugsFor(withService(['compaction'], {}), /^live-queries-follow.*misses a change/, {
     'misses-are-not-recorded': {
       what: 'A live query does not run again when a key appears that it has found missing',
+      seed: 2,
       marks: { 'records-key': '(this.scope.store.get(storeKey) !== undefined && reads?.addKey(storeKey))' },
     },
     'install-marks-no-query': {
       what: 'Live queries do not run again when a snapshot replaces the state',
-      seed: 38,
+      seed: 59,
       marks: { 'install-marks-all': 'undefined' },
     },
   }),
@@ -284,7 +285,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
   ...bugsFor(withPages, /^pages-agree.*never one state/, {
     'update-reads-newest-state': {
       what: 'The runs of an update read the newest state, so a write between them tears the page',
-      seed: 156,
+      seed: 195,
       maxSeeds: 200,
       marks: { 'update-pin': 'undefined' },
     },
@@ -329,7 +330,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     {
       'live-query-goes-back': {
         what: "A client's live query resumes with an outdated result on a node that lags behind",
-        seed: 69,
+        seed: 71,
         marks: { 'live-barrier': "'weak'" },
         also: [
           { file: LINK_FILE, find: 'seen: this.seen', replace: 'seen: 0' },
