@@ -393,7 +393,8 @@ export const PROMISES = {
   'callers-are-verified': {
     subject: 'Services',
     text: "A client's `caller` comes from its ticket. A client cannot send raw writes in place of a command, or call an internal command, an action, or a name that its ticket does not grant. A ticket holder never gets the text of an exception, or a live result that was computed for another caller.",
-    conditions: 'Members are trusted, and may name any caller.',
+    conditions:
+      'Members are trusted, and may name any caller. In a group that has switched from `defineMachine`, `caller` can be null until every member has `oldestVersion`.',
   },
   'scheduled-commands-run-once': {
     subject: 'Services',
