@@ -57,7 +57,7 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
 
   /**
    * Replaces the ticket without reconnecting. While the client is offline, the ticket may
-   * [change the subject](docs/reference/tickets.md#a-change-of-subject).
+   * [change the subject](docs/reference/access.md#a-change-of-subject).
    *
    * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the
    *   client connected without a ticket.
@@ -153,7 +153,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
 
   /**
    * Replaces the ticket without reconnecting. While the client is offline, the ticket may
-   * [change the subject](docs/reference/tickets.md#a-change-of-subject).
+   * [change the subject](docs/reference/access.md#a-change-of-subject).
    *
    * @throws SmaltiError `DENIED` if the new ticket is invalid or has another issuer or subject, or if the
    *   client connected without a ticket.

@@ -53,7 +53,7 @@ const LAGGED_EVENT = Object.freeze({ type: 'lagged' } as const);
  * A topic carries messages that are not stored. A ticket needs `read` on its name to subscribe, and `write`
  * to publish.
  *
- * It is the [Redis channel](docs/reference/redis-messages.md#publish-and-subscribe) of the same name, and has
+ * It is the [Redis channel](docs/reference/redis.md#publish-and-subscribe) of the same name, and has
  * that channel's limits. Subscribers receive the messages of Lua scripts and `MULTI` in log order. The first
  * time that any script or `MULTI` publishes in a group, its messages can also reach a subscription that began
  * just after they were published.

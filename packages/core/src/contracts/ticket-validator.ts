@@ -9,7 +9,7 @@ import type { PluginDescriptor } from './descriptor.ts';
  *
  * A node checks every name of a call, including the steps and conditions of a transaction. A call that is not
  * granted fails with `DENIED`. A read also fails with `DENIED` if its result is not split into pages, and the
- * read would exceed the [work limit](docs/reference/redis-limits.md#large-writes) of one command.
+ * read would exceed the [work limit](docs/reference/redis.md#large-writes) of one command.
  *
  * A schedule `NAME` needs both `put` and `work` on the queue `schedule:NAME`.
  */

@@ -82,7 +82,7 @@ export function secretWarnings(text: string, kind: SecretKind): string[] {
   return parseLines(text, kind).flatMap(({ name, line, bare, isComment }) => {
     if (isComment)
       return /^#(?=.*[a-z\d])\S{8,}$/i.test(line)
-        ? `${name} looks like a secret, but is ignored as a comment: put a space after the #, or see docs/reference/secrets.md`
+        ? `${name} looks like a secret, but is ignored as a comment: put a space after the #, or see docs/reference/access.md`
         : [];
     const slip = DECORATED_LINES.find(([pattern]) => pattern.test(bare))?.[1] ?? findShellTypo(bare);
     return slip === null ? [] : `all of ${name} is used as a secret, although ${slip}`;

@@ -261,7 +261,7 @@ export const APPLICATION_API: Part = {
     {
       file: 's3.md',
       title: 'The archive in S3',
-      guides: { Backups: 'operating/backup.md', 'Setting up S3': 'reference/s3.md' },
+      guides: { Backups: 'operating/backup.md', 'Setting up S3': 'reference/backups.md#s3' },
       main: ['s3Archive', 'S3ArchiveOptions'],
       sources: ['storage-s3/'],
     },

@@ -30,7 +30,7 @@ export const OWN_PAGES: Readonly<Record<string, readonly string[]>> = {
   ],
   raft: ['toolkit/embedding.md', 'api/group.md'],
   simulator: ['api/simulator.md'],
-  'storage-s3': ['reference/s3.md', 'api/s3.md'],
+  'storage-s3': ['reference/backups.md', 'api/s3.md'],
   'sync-kit': ['api/sync-kit.md'],
 };
 

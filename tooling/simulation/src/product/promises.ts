@@ -364,7 +364,7 @@ export const PROMISES = {
   'shares-hold': {
     subject: 'Clients and tickets',
     text: 'Ticket holders cannot use up the resources that members and clients with a password need.',
-    conditions: '[Shares](tickets.md#shares) lists the resources and the exceptions.',
+    conditions: '[Shares](access.md#shares) lists the resources and the exceptions.',
   },
   'one-run-takes-effect': {
     subject: 'Services',

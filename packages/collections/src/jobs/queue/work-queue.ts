@@ -133,7 +133,7 @@ export class WorkQueue<V, R = unknown> {
    *
    * A call with `batch`, `after`, `startWithinMs` or `startBy` may add at most 10,000 jobs. A transaction can
    * add about 12,000 such jobs with several calls of `putAll`, or 7,000 with `put`, before it reaches its
-   * [work limit](docs/reference/redis-limits.md#large-writes).
+   * [work limit](docs/reference/redis.md#large-writes).
    */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#storedKey.options(options, PUT_OPTIONS);

@@ -25,7 +25,7 @@ export const blockingCommands: readonly RespCommand[] = [
     keys: [1, -2, 1],
     summary: 'Pops the first element of a list, blocking until there is one.',
     differs:
-      'See [blocked clients](redis-messages.md#blocked-clients). A client that has closed its sending side still gets an element that was already in the list, provided that the pop commits within a second after the node has read the request. The node then checks for 90 ms whether the client still reads, and puts the element back if the connection is reset. If the client has gone but its TCP reset arrives after those 90 ms, the element is lost.',
+      'See [blocked clients](#blocked-clients). A client that has closed its sending side still gets an element that was already in the list, provided that the pop commits within a second after the node has read the request. The node then checks for 90 ms whether the client still reads, and puts the element back if the connection is reset. If the client has gone but its TCP reset arrives after those 90 ms, the element is lost.',
     run: (call) => popElement(call, 'left'),
   },
   {

@@ -129,7 +129,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     group: 'generic',
     summary: 'Returns all keys that match a pattern, from one consistent snapshot.',
     differs:
-      'Scans a snapshot of all keys. Use `SCAN` for large databases. In a script or a transaction, it can exceed the [limits](redis-scripts.md#differences-in-scripts).',
+      'Scans a snapshot of all keys. Use `SCAN` for large databases. In a script or a transaction, it can exceed the [limits](#differences-in-scripts).',
     inTransaction: 'script',
     run: runKeys,
   },

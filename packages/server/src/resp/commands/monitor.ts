@@ -47,7 +47,7 @@ export const monitorCommands: readonly RespCommand[] = [
     arity: -2,
     summary: 'Returns or clears the commands whose replies took long on this node.',
     differs:
-      '[Durations](redis-compatibility.md#inspecting-a-node) include replication, so `slowlog-log-slower-than` is 100,000 µs by default. Passwords and the names of client sessions show as `(redacted)`.',
+      '[Durations](#inspecting-a-node) include replication, so `slowlog-log-slower-than` is 100,000 µs by default. Passwords and the names of client sessions show as `(redacted)`.',
     inTransaction: 'after',
     hasSubcommands: true,
     run: subcommands({

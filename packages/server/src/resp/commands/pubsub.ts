@@ -30,7 +30,7 @@ const publishSpec = {
   ...commonSpec,
   arity: 3,
   flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate'],
-  differs: 'See [publish and subscribe](redis-messages.md#publish-and-subscribe).',
+  differs: 'See [publish and subscribe](#publish-and-subscribe).',
 } as const;
 
 const runPubsubSubcommand = subcommands({

@@ -11,7 +11,7 @@ const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
 
 const commonSpec = { keys: [0, 0, 0], group: 'scripting' } as const;
-const evalSpec = { ...commonSpec, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
+const evalSpec = { ...commonSpec, arity: -3, differs: 'See [scripts](#lua-scripts).' } as const;
 const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
 
 /**

@@ -41,7 +41,7 @@ export function serverCommands(table: () => CommandTable): readonly RespCommand[
       flags: ['loading', 'stale'],
       summary: 'Returns information and statistics about this node.',
       differs:
-        'It omits `keyspace_hits`, `keyspace_misses` and `expired_keys`, and `used_memory_peak` is the peak of resident memory. See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
+        'It omits `keyspace_hits`, `keyspace_misses` and `expired_keys`, and `used_memory_peak` is the peak of resident memory. See [inspecting a node](#inspecting-a-node).',
       inTransaction: 'after',
       run: (call) => verbatim(infoText(call.connection, call.words.slice(1)), call.connection.protocol),
     },

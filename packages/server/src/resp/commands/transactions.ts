@@ -65,7 +65,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     keys: [1, -1, 1],
     summary: 'Makes the next transaction conditional on the keys staying unchanged.',
     differs:
-      'See [transactions](redis-compatibility.md#transactions-and-watch). If `WATCH` is refused, the connection is closed.',
+      'See [transactions](#transactions-and-watch). If `WATCH` is refused, the connection is closed.',
     run: watch,
   },
   {
