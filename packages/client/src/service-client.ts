@@ -78,10 +78,10 @@ export class ServiceClient<Commands, Queries> extends MachineClient<MachineQuery
   };
 
   /**
-   * `lists.NAME(input)` returns the store of a [live list](docs/toolkit/indexes.md#a-live-list), which starts
-   * with one page of a query and loads more on request. The query must accept the optional cursors `after`
-   * and `until`, pass both to one call of `page`, and return that page's `next` with its `rows`. Leave the
-   * cursors out of `input`. Equal inputs share one store, and the call sends nothing.
+   * `lists.NAME(input)` returns the store of a [live list](docs/services/indexes.md#a-live-list), which
+   * starts with one page of a query and loads more on request. The query must accept the optional cursors
+   * `after` and `until`, pass both to one call of `page`, and return that page's `next` with its `rows`.
+   * Leave the cursors out of `input`. Equal inputs share one store, and the call sends nothing.
    */
   readonly lists: {
     readonly [Name in keyof ListQueries<Queries>]: CallFunction<

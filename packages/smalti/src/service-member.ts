@@ -76,7 +76,7 @@ export class ServiceMember<Commands, Queries> extends DefinedMember<Commands, Qu
   }
 
   /**
-   * [Drops an index](docs/toolkit/indexes.md#remove-an-index) that the leader's code no longer declares.
+   * [Drops an index](docs/services/indexes.md#remove-an-index) that the leader's code no longer declares.
    * Resolves with false if there is nothing to drop, so a program may repeat the call.
    *
    * @param fields the fields of the former declaration, with their directions.

@@ -82,7 +82,7 @@ it('core ships the guide to which a new plugin refers', () => {
 it('smalti ships all pages of the index, and the alert rules', () => {
   const documents = collectDocuments('packages/smalti', () => false, linksOf(root, repository));
   expect([...documents.keys()]).toEqual(
-    expect.arrayContaining(['docs/toolkit/paging.md', 'docs/api/group.md', 'docs/prometheus-alerts.yml']),
+    expect.arrayContaining(['docs/services/paging.md', 'docs/api/group.md', 'docs/prometheus-alerts.yml']),
   );
 });
 

@@ -70,7 +70,7 @@ function describeImportError(error: unknown, file: string): string {
     return `the application threw ${describeThrownValue(error)}. Throw an Error instead, which records its file and line`;
   const location = importErrorLocation(error, realpathSync(file));
   const advice = /Cannot find (package|module) '[@a-z][^':]*'/.test(error.message)
-    ? '. Install the package in the project of that module; docs/toolkit/services.md has the recipe for an image'
+    ? '. Install the package in the project of that module; docs/services/running.md has the recipe for an image'
     : '';
   return `${String(error)}${location === null ? '' : ` (at ${location})`}${advice}`;
 }

@@ -389,7 +389,7 @@ export interface ServiceDeclaration<
    * To switch a group from `defineMachine` to `defineService`, raise `version`, set this option to the same
    * number, and never change it.
    *
-   * [Switch an existing group](docs/toolkit/changing-services.md#switch-an-existing-group) has the steps. The
+   * [Switch an existing group](docs/services/changing.md#switch-an-existing-group) has the steps. The
    * reference lists
    * [what changes for callers](docs/reference/services.md#groups-that-have-switched-from-definemachine).
    */

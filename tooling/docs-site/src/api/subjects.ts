@@ -202,7 +202,7 @@ export const APPLICATION_API: Part = {
     {
       file: 'services.md',
       title: 'Services and defined machines',
-      guides: { 'Define a service': 'toolkit/services.md', 'Define a machine': 'toolkit/machines.md' },
+      guides: { 'Define a service': 'services/define.md', 'Define a machine': 'services/define-machine.md' },
       main: [
         'defineService',
         'ServiceDeclaration',
@@ -225,7 +225,7 @@ export const APPLICATION_API: Part = {
     {
       file: 'react.md',
       title: 'React',
-      guides: { 'React and Next.js': 'toolkit/services.md#react-and-other-pages' },
+      guides: { 'React and Next.js': 'services/clients.md#react' },
       main: ['createHooks', 'ReactHooks', 'SmaltiProviderProps', 'LiveOptions'],
       sources: ['smalti/react'],
     },

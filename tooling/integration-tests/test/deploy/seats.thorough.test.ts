@@ -17,7 +17,7 @@ const CONNECT = `
 
 it("the recipe for a service's image is the last stage of the seat example", () => {
   const stage = readFileSync(DOCKERFILE, 'utf8').split('\n\n').at(-1)?.replaceAll('--from=project ', '');
-  expect(readFileSync(join(ROOT, 'docs/toolkit/services.md'), 'utf8')).toContain(stage);
+  expect(readFileSync(join(ROOT, 'docs/services/running.md'), 'utf8')).toContain(stage);
 });
 
 it('the image of the seat example books a seat without root, and keeps it through a clean restart', {

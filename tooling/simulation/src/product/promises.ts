@@ -43,7 +43,7 @@ export const PROMISES = {
     subject: 'Data',
     text: 'All replicas hold the same state.',
     conditions:
-      'A [custom state machine](../toolkit/machines.md) other than a service must be deterministic.',
+      'A [custom state machine](../services/define-machine.md) other than a service must be deterministic.',
   },
   'watches-miss-nothing': {
     subject: 'Data',
