@@ -59,7 +59,7 @@ export interface TicketGrants {
   readonly batch?: readonly string[];
   /**
    * The rate limiters that the holder may use and reset. The holder chooses their rates, so this grant is for
-   * trusted services.
+   * trusted programs.
    */
   readonly limit?: readonly string[];
   /** The node ids under which the holder may join the group. */

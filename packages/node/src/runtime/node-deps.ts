@@ -20,7 +20,7 @@ export interface NodeDeps {
    */
   readonly withoutMetrics?: boolean;
   /**
-   * Replaces the clock and the other platform services of Node.js, for a node on simulated time. Such a node
+   * Replaces the clock and the other ports of the Node.js platform, for a node on simulated time. Such a node
    * does not watch the process's memory, and terminates an endless handler only if it gets a `watchdog` here.
    */
   readonly ports?: Pick<Platform, 'clock' | 'scheduler' | 'random' | 'watchdog'>;

@@ -53,7 +53,7 @@ export type GroupStatusSource = Pick<Group<never, never, never>, 'status' | 'eve
 export interface NodeOptions {
   /** The name of the network, from `toNetworkId`. Nodes of different networks never connect. */
   readonly network: NetworkId;
-  /** The clock, timers, randomness, logger and other services of the host, such as `nodePlatform()`. */
+  /** The clock, timers, randomness, logger and other ports of the host, such as `nodePlatform()`. */
   readonly platform: Platform & { readonly meter: GroupMeter };
   /** The open log store, which also provides the node's identity. Closing the node closes the store. */
   readonly store: LogStore;

@@ -465,13 +465,12 @@ export const PROMISES = {
     subject: 'Services',
     text: 'No command gives a row the values that another row has in a unique index, and no other command is rejected as a duplicate.',
     conditions:
-      'A leader of release 0.7.0 or older enforces nothing, nor does any leader before `logWritesSince`. Older duplicates stay, and `smalti status` reports them.',
+      'No leader enforces this before `logWritesSince`. Older duplicates stay, and `smalti status` reports them.',
   },
   'indexes-recover': {
     subject: 'Services',
     text: "The leader's declared indexes become ready, and old entries are deleted. Only an operator drops an index or its uniqueness. A scheduled command waits for an index without using an attempt.",
-    conditions:
-      'The leader must run a release after 0.7.0, and the entries must fit in memory and in a command.',
+    conditions: 'The entries must fit in memory and in a command.',
   },
   'live-queries-follow': {
     subject: 'Services',

@@ -36,9 +36,9 @@ export interface SyncTiming {
 }
 
 /**
- * The runtime services available to sync providers and sync sessions. A context is revoked when its provider
- * or session ends, and any later use throws `CONTEXT_REVOKED`. The values that a context returns belong to
- * the group and must not be modified.
+ * The parts of the runtime that sync providers and sync sessions can use. A context is revoked when its
+ * provider or session ends, and any later use throws `CONTEXT_REVOKED`. The values that a context returns
+ * belong to the group and must not be modified.
  *
  * Unlike in mosaik, where this contract comes from, the log is read-only and the runtime validates a
  * session's writes. This is deliberate: a bug in a strategy must never lose a write.
