@@ -136,7 +136,7 @@ function buildCommand(rows: readonly string[], defaults: readonly string[]): Com
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
     .option(
       '--write',
-      'after each row, replace its figures in docs/reference/benchmarks.md, its chart and the README',
+      'after each row, replace its figures in results.md, the benchmark page, its chart and the README',
     )
     .allowExcessArguments(false)
     .addHelpText(

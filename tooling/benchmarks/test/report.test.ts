@@ -2,7 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { foreignCpuShare, machineTicks } from '../src/processor-time.ts';
 import { chart } from '../src/report/chart.ts';
 import { fileSystemOf } from '../src/report/machine.ts';
-import { mergeResults, PUBLISHED_ROWS, withFigures, withWriteRatios } from '../src/report/page.ts';
+import {
+  formatResultTables,
+  mergeResults,
+  PUBLISHED_ROWS,
+  withSummary,
+  withWriteRatios,
+} from '../src/report/page.ts';
 import { describeLeftOut, listCaveats, type Result, summarizeRounds } from '../src/report/result.ts';
 import { describeFaster, formatTextTable, markdownTable } from '../src/report/table.ts';
 import { allRows } from '../src/rows/index.ts';
@@ -151,45 +157,47 @@ describe('the page', () => {
   ].map((each) => ({ ...each, ...origin }));
 
   test('gets the figures of a run in place of its old ones, and keeps its other text', () => {
-    const page = withFigures(OLD_PAGE, run);
+    const page = withSummary(OLD_PAGE, run);
     expect(page).not.toContain('old figures');
-    expect(page.match(/^#.*$/gm)).toEqual([
-      '# Page',
-      '## Results',
-      '### Writes',
-      '### A steady rate',
-      '### A join',
-      '## More',
-    ]);
-    expect(page.match(/A machine\. Medians of 3 rounds\./g)).toHaveLength(1);
-    expect(page).toContain('Careful: the machine was busy: other work took 40 % of its cores meanwhile.');
-    expect(withFigures(page, run)).toBe(page);
-    expect(() => withFigures('# Page', run)).toThrow('has no place for figures');
+    expect(page.match(/^#.*$/gm)).toEqual(['# Page', '## More']);
+    expect(withSummary(page, run)).toBe(page);
+    expect(() => withSummary('# Page', run)).toThrow('has no place for figures');
   });
 
-  test('keeps the sections that a run has not measured, and names that run in the others', () => {
+  test('and the tables both warn of a busy machine', () => {
+    const warning = 'Careful: the machine was busy: other work took 40 % of its cores meanwhile.';
+    expect(withSummary(OLD_PAGE, run)).toContain(
+      `| writes, catch-up of a new member | A machine. Medians of 3 rounds. ${warning} |`,
+    );
+    expect(formatResultTables(run)).toContain(warning);
+  });
+
+  test('and the tables keep the results that a run has not measured, and name the run of each', () => {
     const later = { ...result('ms', 100, 400), machine: 'Another machine' };
     const merged = mergeResults(['set', 'machines', 'get', 'steady', 'join-small'], run, [
       { ...later, name: 'join-small', title: 'A faster join' },
       { ...later, name: 'machines', title: 'Machines' },
     ]);
-    const page = withFigures(OLD_PAGE, merged);
-    expect(page.match(/^(###|A\w* machine).*$/gm)).toEqual([
-      'A machine. Medians of 3 rounds.',
-      '### Writes',
-      '### Machines',
-      'Another machine. One round.',
-      '### A steady rate',
-      '### A faster join',
-      'Another machine. One round.',
+    expect(formatResultTables(merged).match(/^(##|`pnpm bench --only).*$/gm)).toEqual([
+      '## Writes',
+      '`pnpm bench --only set`, A machine. Medians of 3 rounds.',
+      '## Machines',
+      '`pnpm bench --only machines`, Another machine. One round.',
+      '## A steady rate',
+      '`pnpm bench --only steady`, A machine. Medians of 3 rounds.',
+      '## A faster join',
+      '`pnpm bench --only join-small`, Another machine. One round.',
     ]);
+    const page = withSummary(OLD_PAGE, merged);
+    expect(page).toContain('| writes | A machine. Medians of 3 rounds.');
+    expect(page).toContain('| catch-up of a new member | Another machine. One round.');
     expect(page).toContain(
       '| writes | line | etcd | Smalti is 3.0 × as fast |\n| catch-up of a new member | line | etcd | Smalti is 4.0 × as fast |',
     );
   });
 
   test('opens with the ratios, which name the faster system for both rates and times', () => {
-    expect(withFigures(OLD_PAGE, run).split('\n\n')[2]).toMatchInlineSnapshot(`
+    expect(withSummary(OLD_PAGE, run).split('\n\n')[2]).toMatchInlineSnapshot(`
       "| workload | case | compared with | result |
       | --- | --- | --- | --- |
       | writes | line | etcd | Smalti is 3.0 × as fast |
@@ -204,7 +212,7 @@ describe('the page', () => {
       new Map(Object.entries(rates).map(([name, rate]) => [name, [new Map([['line', measured(rate)]])]])),
       0,
     );
-    expect(withFigures(OLD_PAGE, [{ ...jobs, ...origin, name: 'jobs' }])).toContain(
+    expect(withSummary(OLD_PAGE, [{ ...jobs, ...origin, name: 'jobs' }])).toContain(
       '| line | BullMQ on redis | Smalti is 1.5 × as fast |',
     );
   });
@@ -218,7 +226,7 @@ describe('the page', () => {
       new Map(Object.entries(rates).map(([name, values]) => [name, [round(values)]])),
       0,
     );
-    const page = withFigures(OLD_PAGE, [{ ...writes, ...origin }]);
+    const page = withSummary(OLD_PAGE, [{ ...writes, ...origin }]);
     expect(page).toContain('| 1 connection, cold | etcd 3.4.23 (2022) | etcd is 1.4 × as fast |');
     expect(page).toContain('| 64 connections | etcd 3.5.16 (2024) | Smalti is 3.0 × as fast |');
     const machine = '1 May 2027: 2 cores (Intel(R) Xeon(R)), 24 GiB';
@@ -244,7 +252,7 @@ describe('the page', () => {
         new Map(Object.entries(rounds)),
         0,
       );
-      expect(withFigures(OLD_PAGE, [{ ...join, ...origin }])).toContain(
+      expect(withSummary(OLD_PAGE, [{ ...join, ...origin }])).toContain(
         'JSON | line | etcd 3.4.23 (2022) | unknown: every round was left out |\n\n',
       );
     },

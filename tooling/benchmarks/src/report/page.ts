@@ -1,4 +1,4 @@
-/** Writes the figures of docs/reference/benchmarks.md and of the README. */
+/** Writes the figures of docs/reference/benchmarks.md, of results.md and of the README. */
 import { ETCD_RELEASES, HASHICORP_RAFT_RELEASES } from '../systems/peer-releases.ts';
 import { describeLeftOut, listCaveats, type Result } from './result.ts';
 import { describeFaster, formatRatio, markdownTable } from './table.ts';
@@ -130,7 +130,7 @@ export function withWriteRatios(readme: string, results: readonly PublishedResul
   );
 }
 
-/** A result that the page shows. */
+/** A result that results.jsonl records. */
 export interface PublishedResult extends Result {
   /** When, where and with what software the result was measured. */
   readonly machine: string;
@@ -150,43 +150,63 @@ function describeRun({ machine, rounds }: PublishedResult): string {
   return `${machine}. ${rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`}.`;
 }
 
-/** A section describes its run if that differs from the run at the top of the page. */
-function formatDetails(result: PublishedResult, topRun: string): string[] {
-  const run = describeRun(result);
-  const doubts = listCaveats(result);
-  const warning = doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`];
+function describeCaveats(result: Result): string[] {
+  const caveats = listCaveats(result);
+  return caveats.length === 0 ? [] : [`Careful: ${caveats.join('; ')}.`];
+}
+
+/** Lists the runs behind the table of ratios. Workloads with the same run and caveats share a line. */
+function listRuns(results: readonly PublishedResult[]): string[] {
+  const compared = results.filter((result) => ratioRows(result).length > 0);
+  const byRun = Map.groupBy(compared, (result) =>
+    [describeRun(result), ...describeCaveats(result)].join(' '),
+  );
+  return [...byRun].map(([run, ofRun]) => {
+    const workloads = ofRun.map(({ name }) => PUBLISHED_COMPARISONS[name]?.workload);
+    return `| ${workloads.join(', ')} | ${run} |`;
+  });
+}
+
+function formatSummary(results: readonly PublishedResult[]): string {
   return [
-    `### ${result.title}`,
-    ...(run === topRun ? [] : [run]),
-    ...warning,
+    '| workload | case | compared with | result |',
+    '| --- | --- | --- | --- |',
+    ...results.flatMap(ratioRows),
+    '',
+    '| workloads | measured on |',
+    '| --- | --- |',
+    ...listRuns(results),
+  ].join('\n');
+}
+
+function formatSection(result: PublishedResult): string[] {
+  return [
+    `## ${result.title}`,
+    `\`pnpm bench --only ${result.name}\`, ${describeRun(result)}`,
+    ...describeCaveats(result),
     markdownTable(result),
     ...describeLeftOut(result),
   ];
 }
 
-function formatFigures(results: readonly PublishedResult[]): string {
-  const [topRun = ''] = results.map(describeRun);
-  const ratios = [
-    '| workload | case | compared with | result |',
-    '| --- | --- | --- | --- |',
-    ...results.flatMap(ratioRows),
+/** Returns the whole of results.md, which has a table for each result. */
+export function formatResultTables(results: readonly PublishedResult[]): string {
+  const blocks = [
+    '# Benchmark results',
+    '`pnpm bench --write` generates this page from `results.jsonl`. The [benchmark page](../../docs/reference/benchmarks.md) has ' +
+      'the summary, and its [method](../../docs/reference/benchmarks.md#method) explains the cases and the columns.',
+    ...results.flatMap(formatSection),
   ];
-  return [
-    ratios.join('\n'),
-    topRun,
-    '## Results',
-    '![Speed of each system, relative to the fastest](benchmarks.svg)',
-    ...results.flatMap((result) => formatDetails(result, topRun)),
-  ].join('\n\n');
+  return `${blocks.join('\n\n')}\n`;
 }
 
 /**
- * Returns the page with its figures replaced by `results`.
+ * Returns the benchmark page with its summary replaced by that of `results`.
  * @throws Error if the page has no markers for the figures.
  */
-export function withFigures(page: string, results: readonly PublishedResult[]): string {
+export function withSummary(page: string, results: readonly PublishedResult[]): string {
   const [begin, end] = [page.indexOf(BEGIN_MARKER), page.indexOf(END_MARKER)];
   if (begin < 0 || end < begin)
     throw new Error(`the page has no place for figures, between ${BEGIN_MARKER} and ${END_MARKER}`);
-  return `${page.slice(0, begin + BEGIN_MARKER.length)}\n\n${formatFigures(results)}\n\n${page.slice(end)}`;
+  return `${page.slice(0, begin + BEGIN_MARKER.length)}\n\n${formatSummary(results)}\n\n${page.slice(end)}`;
 }

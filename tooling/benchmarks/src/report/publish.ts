@@ -4,15 +4,17 @@ import { join } from 'node:path';
 import { ROOT } from '../systems/smalti.ts';
 import { chart } from './chart.ts';
 import {
+  formatResultTables,
   PUBLISHED_ROWS,
   type PublishedResult,
   withCatchUpRatios,
-  withFigures,
+  withSummary,
   withWriteRatios,
 } from './page.ts';
 
 export const PAGE_PATH = join(ROOT, 'docs/reference/benchmarks.md');
 const CHART_PATH = join(ROOT, 'docs/reference/benchmarks.svg');
+const TABLES_PATH = join(ROOT, 'tooling/benchmarks/results.md');
 const README_PATH = join(ROOT, 'README.md');
 /** This file has one result on each line, so that a run can replace some of them. */
 const RESULTS_PATH = join(ROOT, 'tooling/benchmarks/results.jsonl');
@@ -27,7 +29,8 @@ export function readPublishedResults(): PublishedResult[] {
  */
 export function* renderFiles(results: readonly PublishedResult[]): Generator<[path: string, text: string]> {
   yield [RESULTS_PATH, results.map((result) => `${JSON.stringify(result)}\n`).join('')];
-  yield [PAGE_PATH, withFigures(readFileSync(PAGE_PATH, 'utf8'), results)];
+  yield [TABLES_PATH, formatResultTables(results)];
+  yield [PAGE_PATH, withSummary(readFileSync(PAGE_PATH, 'utf8'), results)];
   yield [CHART_PATH, chart(results.filter(({ name }) => PUBLISHED_ROWS.includes(name)))];
   yield [
     README_PATH,
