@@ -59,10 +59,7 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
   readonly size: number;
   /** Returns true if the key exists. */
   has(key: string): boolean;
-  /**
-   * Returns a new copy of the value, or undefined if the key does not exist. The properties of each object in
-   * the copy are sorted by name.
-   */
+  /** Returns a new copy of the value, or undefined if the key does not exist. */
   get(key: string): Immutable<V> | undefined;
   /** Iterates lazily over the keys, in the order of their UTF-8 bytes. */
   keys(range?: KeyRange): IterableIterator<string>;

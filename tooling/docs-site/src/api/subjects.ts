@@ -202,7 +202,12 @@ export const APPLICATION_API: Part = {
     {
       file: 'services.md',
       title: 'Services and defined machines',
-      guides: { 'Define a service': 'services/define.md', 'Define a machine': 'services/define-machine.md' },
+      guides: {
+        'Define a service': 'services/define.md',
+        Indexes: 'services/indexes.md',
+        Tasks: 'services/tasks.md',
+        'Define a machine': 'services/define-machine.md',
+      },
       main: [
         'defineService',
         'ServiceDeclaration',
@@ -218,7 +223,7 @@ export const APPLICATION_API: Part = {
     {
       file: 'client.md',
       title: 'Clients',
-      guides: { Clients: 'guides/client.md' },
+      guides: { Clients: 'guides/client.md', 'Clients of a service': 'services/clients.md' },
       main: ['connectSmalti', 'ConnectOptions', 'SmaltiClient', 'connectService', 'ServiceClient'],
       sources: ['client/'],
     },
@@ -239,7 +244,7 @@ export const APPLICATION_API: Part = {
     {
       file: 'testing.md',
       title: 'Test clusters',
-      guides: { 'Testing your application': 'guides/testing.md' },
+      guides: { 'Testing your application': 'guides/testing.md', 'Test a service': 'services/testing.md' },
       main: ['testCluster', 'TestCluster', 'TestClusterOptions', 'testService', 'TestService', 'explore'],
       sources: ['smalti/testing/'],
     },
@@ -323,7 +328,7 @@ const TOOLKIT_API: Part = {
     {
       file: 'storage.md',
       title: 'Log stores and checkpoint stores',
-      guides: { Storage: 'toolkit/storage.md', 'Checkpoint stores': 'toolkit/checkpoint-stores.md' },
+      guides: { 'Log stores': 'toolkit/storage.md', 'Checkpoint stores': 'toolkit/checkpoint-stores.md' },
       main: [
         'LogStore',
         'GroupLog',
@@ -373,7 +378,7 @@ const TOOLKIT_API: Part = {
     {
       file: 'core.md',
       title: 'Identifiers, buffers and other contracts',
-      guides: { 'Publish a plugin': 'toolkit/plugins.md' },
+      guides: { Plugins: 'toolkit/plugins.md' },
       main: ['PluginDescriptor', 'Cursor', 'Entry', 'ByteWriter', 'ByteReader'],
       sources: ['core/', 'wire/'],
     },
@@ -381,7 +386,7 @@ const TOOLKIT_API: Part = {
     {
       file: 'compliance.md',
       title: 'Compliance suites',
-      guides: { 'Publish a plugin': 'toolkit/plugins.md', 'Compliance suites': 'reference/compliance.md' },
+      guides: { Plugins: 'toolkit/plugins.md', 'Compliance suites': 'reference/compliance.md' },
       main: ['registerCases', 'stateMachineSuite', 'stateSyncSuite', 'logStoreSuite', 'transportSuite'],
       sources: ['compliance/'],
     },
