@@ -64,8 +64,7 @@ export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand
     flags,
     keys: [1, -1, 1],
     summary: 'Makes the next transaction conditional on the keys staying unchanged.',
-    differs:
-      'See [transactions](#transactions-and-watch). If `WATCH` is refused, the connection is closed.',
+    differs: 'See [transactions](#transactions-and-watch). If `WATCH` is refused, the connection is closed.',
     run: watch,
   },
   {
