@@ -139,8 +139,7 @@ export class ListStore extends BaseStore<LiveList<unknown>> {
     this.#shown = results;
     this.#reloadCount = 0;
     // Writes may empty the list later. It then passes over empty pages, as a new list would.
-    const hasGivenUp = next !== null && countRows(results) === 0;
-    this.#want(1, hasGivenUp ? 0 : MAX_EMPTY_PAGES);
+    this.#want(1, countRows(results) > 0 ? MAX_EMPTY_PAGES : this.#emptyPagesLeft);
     if (isSame && this.getSnapshot().data?.isLoadingMore === false) return;
     const rows = results.flatMap((result) => result.rows);
     const data = { rows, loadMore: next === null ? null : this.#loadMore, isLoadingMore: false };

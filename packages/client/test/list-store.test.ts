@@ -205,6 +205,15 @@ describe('a live list', () => {
     expect([rows(), pinnedPages.length]).toEqual([[], 5 + 10]);
   });
 
+  it('follows ten empty pages in all while hidden rows are appended one by one', async () => {
+    const { nodes } = await showPages(1, (nodes) => ({
+      numbers: [],
+      query: (input) => ({ ...nodes.page(input), rows: [] }),
+    }));
+    for (let count = 1; count <= 40; count++) await nodes.write(tens(count));
+    expect([...nodes.inputs.values()].filter(({ until }) => until !== undefined)).toHaveLength(10);
+  });
+
   it.each<[string, (nodes: PagingNodes, input: Input) => unknown]>([
     ['does not start its page at after', (nodes, { after: _, ...input }) => nodes.page(input)],
     [
