@@ -20,7 +20,8 @@ const SIGNAL_DEBOUNCE_MS = 500;
 /** How often the nodes that are not online yet are listed. */
 const WAITING_REPORT_INTERVAL_MS = 10_000;
 /** The usual cause under `--watch` is an edit of the service's name. */
-const FOREIGN_DATA_ADVICE = '. Undo the edit, or press Ctrl-C and start with --fresh, which deletes the data';
+const FOREIGN_DATA_ADVICE =
+  '. If you have edited the name, undo that. Otherwise press Ctrl-C and start with --fresh, which deletes the data';
 
 /** The settings of a cluster, without the application's code. */
 export interface ClusterSettings extends Omit<StartSettings, 'machine'> {

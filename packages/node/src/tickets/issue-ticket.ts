@@ -32,8 +32,8 @@ export interface IssueTicketOptions {
    */
   readonly grants: IssuedGrants;
   /**
-   * The lifetime in milliseconds, or a string such as `1h`. The expiry is rounded up to a whole second.
-   * Default: 15 minutes.
+   * The lifetime in milliseconds, or a string such as `1h`, from one second to ten years. The expiry is
+   * rounded up to a whole second. Default: 15 minutes.
    */
   readonly ttlMs?: number | string | undefined;
   /** Must equal the `ticketAudience` of the nodes. Default: none. */

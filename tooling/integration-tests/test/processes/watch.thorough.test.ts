@@ -96,7 +96,7 @@ it('smalti start --watch follows a day of edits, and leaves no process', { timeo
   expect(await client.commands.greet()).toBe('hi.4');
 
   save('service.ts', serviceNamed('example.com/b'));
-  expect(await printed('no node is running')).toContain('Undo the edit');
+  expect(await printed('no node is running')).toContain('If you have edited the name, undo that');
   save('service.ts', serviceNamed('example.com/a'));
   await printed('ready ');
   expect(await client.commands.greet()).toBe('hi.5');
