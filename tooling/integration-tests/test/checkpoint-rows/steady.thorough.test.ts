@@ -97,5 +97,5 @@ describe('a group under steady writes', () => {
 
     expect(WRITES * VALUE_BYTES).toBeGreaterThan(2 * MAX_LOG_BYTES);
     for (const [id, bytes] of peak) expect(bytes, id).toBeLessThan(MAX_LOG_BYTES);
-  }, 60_000);
+  });
 });

@@ -18,9 +18,7 @@ function runSeeds<Result>(all: readonly number[], run: (seed: number) => Result)
 }
 
 describe('the state machine', () => {
-  it('runs a queue as a model without indexes does, through an upgrade, checkpoints, rollbacks and jumps of time', {
-    timeout: 300_000,
-  }, () => {
+  it('runs a queue as a model without indexes does, through an upgrade, checkpoints, rollbacks and jumps of time', () => {
     const reached = new Set(runSeeds(SEEDS, (seed) => [...new QueueRun(seed).run()]).flat());
     expect([...reached].sort().join()).toBe(
       'behind,cancelled,completed,dead,delayed,line,ready,removed,running,suspect',
