@@ -157,7 +157,10 @@ export class ListStore extends BaseStore<LiveList<unknown>> {
    * meanwhile. Returns false and shows `error` instead if the reloads do not help.
    */
   #reloadFrom(at: number, error: SmaltiError): boolean {
-    this.#want(Math.max(this.#wantedRows, countRows(this.#shown)), this.#shown.length + MAX_EMPTY_PAGES);
+    const shownRows = countRows(this.#shown);
+    const droppedPages = Math.max(this.#shown.length, this.#pages.length) - at - 1;
+    const furtherPages = shownRows > 0 ? MAX_EMPTY_PAGES : Math.max(0, this.#emptyPagesLeft);
+    this.#want(Math.max(this.#wantedRows, shownRows), droppedPages + furtherPages);
     this.#replacePages(at, [this.#startOf(at)]);
     if (this.#reloadCount++ < MAX_RELOADS) return true;
     this.publishError(error);

@@ -214,6 +214,16 @@ describe('a live list', () => {
     expect([...nodes.inputs.values()].filter(({ until }) => until !== undefined)).toHaveLength(10);
   });
 
+  it('opens no further empty pages when one of them overflows', async () => {
+    const { nodes } = await showPages(1, (nodes) => ({
+      numbers: tens(100),
+      query: (input) => ({ ...nodes.page(input), rows: [] }),
+    }));
+    await nodes.write([...tens(100), 191, 192, 193]);
+    const ends = [...nodes.inputs.values()].map(({ until }) => Number(until ?? 0));
+    expect(Math.max(...ends)).toBe(200);
+  });
+
   it.each<[string, (nodes: PagingNodes, input: Input) => unknown]>([
     ['does not start its page at after', (nodes, { after: _, ...input }) => nodes.page(input)],
     [
