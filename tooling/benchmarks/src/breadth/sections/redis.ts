@@ -81,6 +81,9 @@ function script(name: string, called: Frequency, width: number, source: string, 
 const LINES: readonly Line[] = [
   ['GET', 'constantly', 64, ({ key }) => ['GET', key], strings],
   ['GET', 'constantly', 1, ({ key }) => ['GET', key], strings],
+  // These come before the writes, of which a faster server would leave more keys.
+  ['SCAN of all keys', 'sometimes', 1, scanAll, strings],
+  ['KEYS with a pattern', 'rarely', 1, () => ['KEYS', '*999'], strings],
   ['SET EX', 'constantly', 64, ({ key }) => ['SET', `e${key}`, VALUE, 'EX', 3_600]],
   ['SET EX', 'constantly', 1, ({ key }) => ['SET', `e${key}`, VALUE, 'EX', 3_600]],
   [
@@ -95,8 +98,6 @@ const LINES: readonly Line[] = [
   ['APPEND to 1 MB', 'rarely', 64, () => ['APPEND', 'grown', 'a line\n'], store('SET', 'grown', MEGABYTE)],
   ['SETBIT in 1 MB', 'rarely', 16, ({ run }) => ['SETBIT', 'bits', scatter(run, 8e6), run % 2], bits],
   ['BITCOUNT of 1 MB', 'rarely', 1, () => ['BITCOUNT', 'bits'], bits],
-  ['SCAN of all keys', 'sometimes', 1, scanAll, strings],
-  ['KEYS with a pattern', 'rarely', 1, () => ['KEYS', '*999'], strings],
   ['HSET in 100,000', 'often', 64, ({ key }) => ['HSET', 'hash', key, VALUE], largeHash],
   ['HGET in 100,000', 'often', 64, ({ key }) => ['HGET', 'hash', key], largeHash],
   ['HSET in 20', 'often', 64, ({ run }) => ['HSET', 'small', `f${run % 20}`, run], smallHash],

@@ -262,7 +262,7 @@ export const SERVICE_SECTION = defineSection<Context>({
       },
       floor: sql(
         'select key, value from users where city = ? and age > ? order by age, key limit 50',
-        (run) => [cityOf(run), 20 + (run % 50)],
+        (run) => [cityOf(run), 20 + (run % 30)],
       ),
     },
     {
