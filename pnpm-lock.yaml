@@ -249,8 +249,6 @@ catalogs:
       specifier: 6.0.3
       version: 6.0.3
 
-pnpmfileChecksum: sha256-RECYhekd/HtnYtqUQRCDv6xmHDU6ssB8zlme29ndPGg=
-
 importers:
 
   .:

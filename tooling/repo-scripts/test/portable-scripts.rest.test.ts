@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -17,14 +17,12 @@ it('no script uses syntax that cmd.exe lacks', () => {
 });
 
 describe('a program that a root script launches', () => {
-  // A folder with this repository's pnpm hook and script shell. Its run.js launches a program that exits with
-  // code 7 on a signal.
+  // The run.js of this folder launches a program that prints the first signal, and exits with code 7.
   const clone = mkdtempSync(join(tmpdir(), 'smalti clone '));
   mkdirSync(join(clone, 'tooling/repo-scripts/src'), { recursive: true });
-  for (const file of ['.pnpmfile.cjs', 'tooling/repo-scripts/src/script-shell.sh'])
-    copyFileSync(join(root, file), join(clone, file));
   const program = `
-    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(7));
+    for (const signal of ['SIGINT', 'SIGTERM'])
+      process.on(signal, () => process.stdout.write(signal, () => process.exit(7)));
     console.log(JSON.stringify(process.argv.slice(1)));
     setTimeout(() => {}, 30_000);`;
   writeFileSync(
@@ -38,12 +36,13 @@ describe('a program that a root script launches', () => {
   afterAll(() => rmSync(clone, { recursive: true }));
 
   it.each([
-    { platform: 'linux', signal: 'SIGTERM', receiver: 'pnpm' },
-    { platform: 'linux', signal: 'SIGINT', receiver: 'the process group' },
-    { platform: 'win32', signal: 'SIGINT', receiver: 'the process group' },
+    // SIGTERM ends the shell between pnpm and the program, so pnpm cannot learn the exit code.
+    { platform: 'linux', signal: 'SIGTERM', receiver: 'pnpm', exit: [null, 'SIGTERM'] },
+    { platform: 'linux', signal: 'SIGINT', receiver: 'the process group', exit: [7, null] },
+    { platform: 'win32', signal: 'SIGINT', receiver: 'the process group', exit: [7, null] },
   ] as const)(
-    'on $platform, receives $signal sent to $receiver, and sets the exit code',
-    async ({ platform, signal, receiver }) => {
+    'on $platform, receives $signal sent to $receiver',
+    async ({ platform, signal, receiver, exit }) => {
       const pnpm = spawn('pnpm', ['--silent', 'start', "it's $HOME"], {
         cwd: clone,
         env: { PATH: process.env.PATH, HOME: process.env.HOME, PLATFORM: platform },
@@ -51,8 +50,10 @@ describe('a program that a root script launches', () => {
         stdio: ['ignore', 'pipe', 'inherit'],
       });
       const [line] = await once(pnpm.stdout, 'data');
+      const [received, closed] = [once(pnpm.stdout, 'data'), once(pnpm, 'close')];
       process.kill((receiver === 'pnpm' ? 1 : -1) * Number(pnpm.pid), signal);
-      expect(await once(pnpm, 'close')).toEqual([7, null]);
+      expect(String(await received)).toMatch(signal);
+      expect(await closed).toEqual(exit);
       expect(JSON.parse(line)).toEqual(['start', "it's $HOME"]);
     },
   );
