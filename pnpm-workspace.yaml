@@ -22,7 +22,7 @@ saveExact: true
 catalogMode: strict
 
 catalog:
-  "@aws-sdk/credential-provider-node": 3.973.7
+  "@aws-sdk/credential-provider-node": 3.973.8
   "@exodus/bytes": 1.16.0
   "@fastify/cookie": 11.1.6
   "@fastify/session": 11.2.2
@@ -58,7 +58,7 @@ catalog:
   fast-check: 5.0.1
   fastify: 5.12.10
   fastify-session-11-1: npm:@fastify/session@11.1.3
-  hono: 5.0.9
+  hono: 5.0.10
   ioredis: 6.2.0
   jose: 6.3.3
   jsdom: 31.3.0
@@ -88,7 +88,7 @@ catalog:
   winston: 3.19.0
   ws: 8.23.4
   yaml: 2.9.1
-  zod: 4.7.3
+  zod: 4.7.4
 
 catalogs:
   # The site is made by a tool that needs the API of the compiler, which TypeScript 7 does not have.
