@@ -199,6 +199,15 @@ describe('the dashboard’s summary of a cluster', () => {
     expect(mergeEvents(view).map(({ text }) => text)).toEqual(['a 9000', 'b 20', 'a 10']);
   });
 
+  it('shows an election once if a node learns of it much later', () => {
+    const elected = (time: number) => ({ time, key: 'leader 3', tone: 'good', text: 'n1 leads' }) as const;
+    const view = createView([
+      member('n1', { events: [elected(10)] }),
+      member('n2', { events: [elected(60_000)] }),
+    ]);
+    expect(mergeEvents(view).map(({ time }) => time)).toEqual([10]);
+  });
+
   it('counts the writes that share entries, but not those that a node replays', () => {
     const rates = new WriteRates(3);
     const see = (time: number, n1: Partial<NodeReport>, n2: Partial<NodeReport>) =>

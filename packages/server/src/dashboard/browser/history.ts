@@ -23,7 +23,9 @@ export function mergeEvents({ members }: ClusterView): EventReport[] {
   const distinct = all.filter(({ key, time }) => {
     const before = last.get(key);
     last.set(key, time);
-    return before === undefined || time - before > DEDUP_WINDOW_MS;
+    // A term has one election, however late a returning node learns of it.
+    const canRecur = !key.startsWith('leader ');
+    return before === undefined || (canRecur && time - before > DEDUP_WINDOW_MS);
   });
   return distinct.reverse().slice(0, MAX_EVENTS);
 }
