@@ -94,8 +94,11 @@ const MAX_CORES = 32;
  */
 const MIN_SPLIT_SECONDS = 20;
 
-/** These tests load all cores and expect no election, which a second test beside them can cause. */
-const CPU_SATURATING_TESTS = /\/test\/processes\/(greedy-ticket|large-batches)\./;
+/**
+ * These tests load all cores, and expect no election or lost connection, which a second test beside them can
+ * cause.
+ */
+const CPU_SATURATING_TESTS = /\/test\/processes\/(greedy-ticket|large-batches|large-replies)\./;
 
 const mustRunAlone = (path: string) =>
   /\/test\/deploy\/|^tooling\/chaos\/test\/processes\//.test(path) || CPU_SATURATING_TESTS.test(path);

@@ -256,7 +256,7 @@ it('an operator sees the indexes, and reads rows through one', {
   await inspect('service-indexes');
 
   await page.getByRole('link', { name: 'byBoard' }).click();
-  await texts('#rows thead th').toEqual(['Key', 'board', 'rank', KEY, 'slug', 'title']);
+  await texts('#rows thead th').toEqual(['Key', 'board', 'rank', 'slug', 'title', KEY]);
   await page.getByRole('button', { name: KEY }).click();
   await inspect('service-index-rows');
   await find('"b1"');
