@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith({ built: ['test/signals.test.ts'] });
+export default testsWith({ built: ['test/signals.rest.test.ts'] });

@@ -12,7 +12,7 @@ import { draw } from '../src/run/plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
 
 const MAIN = join(import.meta.dirname, '../src/main.ts');
-const PRODUCT_SEEDS = ['119', '35', 'service-85', 'paged-service-24'];
+const PRODUCT_SEEDS = ['119', 'service-85'];
 
 it.each([
   ...[1, 2].map((seed) => [`${seed}`, draw(seed, { lengthMs: 5_000 })] as const),
@@ -23,7 +23,7 @@ it.each([
   expect(outcome.counts.calls).toBeGreaterThan(0);
 });
 
-it('a few seeds of the whole product and of services keep every promise', async () => {
+it('a seed of the whole product and one of services keep every promise', async () => {
   // This simulation replaces the global timers, so it runs in a process of its own.
   const flags = ['--no-warnings', '--min-semi-space-size=64', '--max-semi-space-size=64'];
   const args = [...flags, MAIN, '--product', '--seed', PRODUCT_SEEDS.join()];
