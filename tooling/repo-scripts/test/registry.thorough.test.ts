@@ -171,6 +171,7 @@ describe('separate packages', () => {
       '--config.hoist=false',
       ...versions.keys(),
       'express-session@1',
+      'react@19',
       'socket.io-adapter@2',
     ]);
     const entries = publishedPackages(repository).flatMap(({ folder, manifest }) =>
