@@ -1,4 +1,4 @@
-import { cursor, toIndex, toPeerId } from '@smalti/core';
+import { cursor, toIndex, toPeerId, toTerm } from '@smalti/core';
 import type { GroupEvent, GroupEventBody } from '@smalti/raft';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RecentEvents } from '../../src/overview/recent-events.ts';
@@ -34,6 +34,11 @@ describe('recent events', () => {
       'bad: the disk of n1 is full',
       'plain: a checkpoint was taken at entry 12,345',
     ]);
+  });
+
+  it('give an election the key by which the dashboard recognizes it', () => {
+    emit({ type: 'leader', leader: n2, term: toTerm(3) });
+    expect(events.reports.map(({ key }) => key)).toEqual(['leader 3']);
   });
 
   it('keep only the newest, and are truncated', () => {
