@@ -6,6 +6,7 @@ import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { type SourceFile, TSC, type Violation } from './repository.ts';
 
 export interface CodeBlock {
@@ -149,12 +150,24 @@ function runExample(example: Example, file: string): Violation[] {
   const directory = mkdtempSync(join(tmpdir(), 'smalti-example-'));
   const result = spawn(process.execPath, [file], directory, runTimeoutMs);
   rmSync(directory, { recursive: true, force: true });
-  if (result.status === 0) return [];
+  if (result.status === 0) return checkOutput(example, result.stdout);
   const reason =
     result.signal === 'SIGTERM'
       ? `did not end within ${runTimeoutMs} ms`
       : `failed when it was run:\n${result.stderr}`;
   return [{ path: example.path, line: example.line, message: `the example ${reason}` }];
+}
+
+/** A comment such as `// prints "done"` states a whole line of the example's output. */
+function checkOutput({ path, line, code }: Example, output: string): Violation[] {
+  const printed = stripVTControlCharacters(output).split('\n');
+  return code.split('\n').flatMap((text, index) => {
+    const [, expected] = /\/\/ prints "(.*)"$/.exec(text) ?? [];
+    if (expected === undefined || printed.includes(expected)) return [];
+    return [
+      { path, line: line + index, message: `the example did not print "${expected}", but:\n${output}` },
+    ];
+  });
 }
 
 /** Replaces an example's local ports with free ones. */

@@ -99,6 +99,12 @@ describe('checkExamples', () => {
     ]);
   });
 
+  it('names the comment whose line the example does not print', () => {
+    expect(
+      check('```ts run', 'console.log(1 + 1); // prints "2"', 'console.log(31); // prints "3"', '```'),
+    ).toEqual(['docs/planted.md:3: the example did not print "3", but:\n2\n31\n']);
+  });
+
   it('runs only the examples that are marked to run', () => {
     expect(check('```ts', `throw new Error('planted');`, '```')).toEqual([]);
   });
