@@ -204,6 +204,24 @@ describe('the handover', () => {
     ]);
   });
 
+  it.each([6, 10, 13])(
+    'does not give a copy the past of an original whose log ends at index %i',
+    async (end) => {
+      const original = new Leader(undefined, { isRequested: true });
+      await original.backUp();
+      const copy = original.elect('staging');
+      const start = copy.checkpoint();
+      copy.compact();
+      original.write(end - original.commit, 10);
+      await original.uploadLog();
+      copy.write(5);
+      const index = await copy.save();
+      expect([start, index]).toEqual([5, 13]);
+      expect(await copy.histories()).toHaveLength(2);
+      expect(await copy.verifiedRanges()).toEqual([[index, copy.commit]]);
+    },
+  );
+
   it('is finished by the next leader after a crash at any write', async () => {
     for (let writes = 0, isDone = false; !isDone; writes++) {
       const first = await upgrade();

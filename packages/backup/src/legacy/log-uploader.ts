@@ -139,10 +139,13 @@ export class LogUploader {
     this.#isRestorable = false;
   }
 
-  /** Prefers a checkpoint that the archive has, because the entries after it can be restored at once. */
+  /**
+   * Prefers a checkpoint that the archive has, because the entries after it can be restored at once.
+   * Otherwise the oldest one gives the longest overlap with a foreign path, by which readers see the fork.
+   */
   #chooseStart(checkpoints: readonly ArchivedCheckpoint[]): Manifest | undefined {
     const usable = this.#source.checkpoints().filter(({ anchor }) => anchor.index >= this.#source.log.base);
-    return usable.findLast(({ root }) => checkpoints.some((each) => each.root === root)) ?? usable.at(-1);
+    return usable.findLast(({ root }) => checkpoints.some((each) => each.root === root)) ?? usable[0];
   }
 
   #noteGap({ last }: Tip, start: number): void {

@@ -38,9 +38,19 @@ export function forced(
   };
   return async (seed: number): Promise<string[]> => {
     if (shape.service?.indexLimits !== undefined) await import('../../limits/load.ts');
-    const { violation } = await (await import('../../product/run.ts')).runPlan({ ...plan, ...rest, seed });
-    return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
+    return await findProblems({ ...plan, ...rest, seed });
   };
+}
+
+/** Runs the seed `archive-N`, for a bug that needs a coincidence which no plan can force. */
+export async function drawnArchiveSeed(number: number): Promise<string[]> {
+  await import('../../limits/load.ts');
+  return await findProblems((await import('../../product/archive/seeds.ts')).drawArchivePlan(number));
+}
+
+async function findProblems(plan: Plan): Promise<string[]> {
+  const { violation } = await (await import('../../product/run.ts')).runPlan(plan);
+  return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
 }
 
 /**
