@@ -42,7 +42,7 @@ export function forced(
   };
 }
 
-/** Runs the seed `archive-N`, for a bug that needs a coincidence which no plan can force. */
+/** Runs the seed `archive-N`, for a bug that needs a rare coincidence. */
 export async function drawnArchiveSeed(number: number): Promise<string[]> {
   await import('../../limits/load.ts');
   return await findProblems((await import('../../product/archive/seeds.ts')).drawArchivePlan(number));
