@@ -20,7 +20,7 @@ jobs:
     # A pull request from this repository is already tested as a push.
     if: github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name != github.repository
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 90
     # `test:rest` installs Debian's packages.
     container:
       image: node:26-bookworm

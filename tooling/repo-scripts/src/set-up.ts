@@ -3,8 +3,8 @@ import { condaPrefix, isOnPath, type Requirement, type RequirementName } from '@
 import type { Progress } from './progress.ts';
 import { type Outcome, runAsync } from './turbo.ts';
 
-/** An installer that takes longer than this has hung, for example on the network. */
-const INSTALL_TIMEOUT_MS = 15 * 60_000;
+/** An installer that prints nothing for this long has hung, for example on the network. */
+const MAX_SILENCE_MS = 15 * 60_000;
 
 /** The Debian packages that come with a service of the same name, which no test needs. */
 const SERVICES = ['redis-server', 'prometheus'];
@@ -34,7 +34,7 @@ export function thisHost(progress: Progress): Host {
   return {
     isRoot: process.getuid?.() === 0,
     isOnPath,
-    run: (command) => progress.track('the installer', runAsync(command, { timeoutMs: INSTALL_TIMEOUT_MS })),
+    run: (command) => progress.track('the installer', runAsync(command, { maxSilenceMs: MAX_SILENCE_MS })),
     log: progress.log,
   };
 }

@@ -46,10 +46,11 @@ import { build, lint, type Outcome, root, runAsync, typecheck, vitestCommand } f
 const MAX_FIRST_SEED = 900_000_000;
 
 /**
- * Outside a thorough run, a batch that takes this long has hung. Without a limit, each of its tests could
- * wait for its own timeout.
+ * Outside a thorough run, a batch that prints nothing for this long has hung. Without a limit, each of its
+ * tests could wait for its own timeout. Vitest prints a line after each file, so the limit must exceed the
+ * time of the slowest file, which is two minutes on a fast host and eight times that on a slow one.
  */
-const MAX_BATCH_MS = 15 * 60_000;
+const MAX_SILENCE_MS = 30 * 60_000;
 
 const {
   run,
@@ -228,7 +229,7 @@ async function runBatch({ folder, files }: Batch): Promise<void> {
     cwd: vitest.cwd,
     env: { ...env, ...vitest.env, SMALTI_TEST_REPORTS: reports },
     ...(hasNameFilter ? { onOutput: progress.write } : {}),
-    ...(isThorough || hasNameFilter ? {} : { timeoutMs: MAX_BATCH_MS }),
+    ...(isThorough || hasNameFilter ? {} : { maxSilenceMs: MAX_SILENCE_MS }),
   });
   const { status, output } = await progress.track(
     files.length === 1 || hasNameFilter ? name : folder,

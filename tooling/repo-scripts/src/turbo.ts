@@ -72,7 +72,8 @@ export function turbo(args: readonly string[], options: CommandOptions): SpawnSy
 }
 
 interface AsyncOptions extends Omit<CommandOptions, 'output'> {
-  readonly timeoutMs?: number;
+  /** The command has hung, and is ended, if it prints nothing for this long. Default: no limit. */
+  readonly maxSilenceMs?: number;
   /** Receives the output as it arrives. */
   readonly onOutput?: (text: string) => void;
 }
@@ -93,12 +94,17 @@ export function runAsync(
     env: { ...process.env, ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  // The `timeout` of `spawn` would keep this process alive after a program that cannot start.
-  if (options.timeoutMs !== undefined) setTimeout(() => child.kill(), options.timeoutMs).unref();
   let output = '';
+  const { maxSilenceMs } = options;
+  const endHungCommand = () => {
+    output += `ended after ${maxSilenceMs} ms without output\n`;
+    child.kill();
+  };
+  const watchdog = maxSilenceMs === undefined ? undefined : setTimeout(endHungCommand, maxSilenceMs).unref();
   const streams = [child.stdout, child.stderr];
   for (const stream of streams) {
     stream.setEncoding('utf8').on('data', (text: string) => {
+      watchdog?.refresh();
       output += text;
       options.onOutput?.(text);
     });

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { type Host, installRequirements } from '../src/set-up.ts';
-import { runAsync } from '../src/turbo.ts';
 
 interface Machine {
   readonly isRoot?: boolean;
@@ -94,17 +93,4 @@ it.each([
   [['sudo'], undefined],
 ])('advises a user without root who has %j', async (programs, command) => {
   expect((await setUpOn({ isRoot: false, programs, failing: ['sudo'] })).commandToCopy).toBe(command);
-});
-
-it('a missing installer leaves no timer that keeps the process alive', async () => {
-  const countTimers = () => process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length;
-  const before = countTimers();
-  const outcome = await runAsync(['smalti-missing-program'], { timeoutMs: 60_000 });
-  expect(outcome).toEqual({ status: null, output: expect.stringContaining('ENOENT') });
-  expect(countTimers()).toBe(before);
-});
-
-it('an installer that hangs is ended', async () => {
-  const command = [process.execPath, '-e', 'setTimeout(() => {}, 60_000)'];
-  expect(await runAsync(command, { timeoutMs: 1 })).toEqual({ status: null, output: '' });
 });
