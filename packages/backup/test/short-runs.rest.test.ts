@@ -65,7 +65,7 @@ describe('a program that never leads for five minutes', () => {
   });
 });
 
-describe('the epochs of many starts', { timeout: 60_000 }, () => {
+describe('the epochs of many starts', () => {
   it('are deleted once no object needs them, and the rest stays one history', async () => {
     const program = new Program();
     await program.start(60, HOUR, 10);

@@ -48,7 +48,6 @@ it('requires the core that has snapshotStoreOver for a checkpoint-store, once th
 
 it.runIf(THOROUGH).each(['storage', 'checkpoint-store'] as const)(
   'creates a %s that passes its suite in a child process that is killed',
-  { timeout: 300_000 },
   async (kind) => {
     const folder = createPlugin({ kind, place: `killed-${kind}`, cwd: scratch });
     const args = ['--test', '--test-reporter=tap', join('test', 'killed.test.ts')];

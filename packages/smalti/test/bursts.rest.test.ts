@@ -16,7 +16,7 @@ async function optionsOf(name: string): Promise<SmaltiOptions> {
   return { data: join(home, name), listen, key: 'the key of the bursts', logger: silentLogger };
 }
 
-it('stores the unawaited writes that were called before close()', { timeout: 60_000 }, async () => {
+it('stores the unawaited writes that were called before close()', async () => {
   const options = await optionsOf('flushed');
   const first = await openSmalti(options);
   const writes = Array.from({ length: 1_500 }, (_, index) => first.cell('last').set(index));
@@ -26,46 +26,38 @@ it('stores the unawaited writes that were called before close()', { timeout: 60_
   expect(await second.cell('last').get()).toBe(1_499);
 });
 
-it.runIf(THOROUGH)(
-  'stops a burst at maxMemoryBytes, and accepts writes again after a delete',
-  {
-    timeout: 60_000,
-  },
-  async () => {
-    await using smalti = await openSmalti({ ...(await optionsOf('full')), maxMemoryBytes: 96 * MIB });
-    const map = smalti.map('large');
-    const value = 'v'.repeat(1.5 * MIB);
-    const ends = await Promise.allSettled(
-      Array.from({ length: 80 }, (_, index) => map.set(`${index}`, value)),
-    );
-    const stored = ends.filter(({ status }) => status === 'fulfilled').length;
-    expect(stored).toBeGreaterThan(10);
-    expect(stored * value.length).toBeLessThanOrEqual(97 * MIB);
-    expect(ends.at(-1)).toMatchObject({ reason: { code: 'OUT_OF_MEMORY', outcome: 'not-applied' } });
+it.runIf(THOROUGH)('stops a burst at maxMemoryBytes, and accepts writes again after a delete', async () => {
+  await using smalti = await openSmalti({ ...(await optionsOf('full')), maxMemoryBytes: 96 * MIB });
+  const map = smalti.map('large');
+  const value = 'v'.repeat(1.5 * MIB);
+  const ends = await Promise.allSettled(Array.from({ length: 80 }, (_, index) => map.set(`${index}`, value)));
+  const stored = ends.filter(({ status }) => status === 'fulfilled').length;
+  expect(stored).toBeGreaterThan(10);
+  expect(stored * value.length).toBeLessThanOrEqual(97 * MIB);
+  expect(ends.at(-1)).toMatchObject({ reason: { code: 'OUT_OF_MEMORY', outcome: 'not-applied' } });
 
-    let keys = 0;
-    const command = {
-      op: 'set',
-      key: 'k',
-      value: value + value,
-      when: 'always',
-      expiry: 'never',
-      get: false,
-    } as const;
-    await expect
-      .poll(() => new Promise((resolve) => smalti.group.submit({ ...command, key: `${keys++}` }, resolve)))
-      .toMatchObject({ code: 'OUT_OF_MEMORY' });
-    expect(smalti.group.status().role).toBe('leader');
-    await map.clear();
-    await expect
-      .poll(
-        () =>
-          map.set('again', value).then(
-            () => true,
-            () => false,
-          ),
-        { timeout: 20_000 },
-      )
-      .toBe(true);
-  },
-);
+  let keys = 0;
+  const command = {
+    op: 'set',
+    key: 'k',
+    value: value + value,
+    when: 'always',
+    expiry: 'never',
+    get: false,
+  } as const;
+  await expect
+    .poll(() => new Promise((resolve) => smalti.group.submit({ ...command, key: `${keys++}` }, resolve)))
+    .toMatchObject({ code: 'OUT_OF_MEMORY' });
+  expect(smalti.group.status().role).toBe('leader');
+  await map.clear();
+  await expect
+    .poll(
+      () =>
+        map.set('again', value).then(
+          () => true,
+          () => false,
+        ),
+      { timeout: 20_000 },
+    )
+    .toBe(true);
+});

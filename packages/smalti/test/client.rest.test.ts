@@ -33,7 +33,6 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-const LONG_TIMEOUT = { timeout: 60_000 };
 const range = (length: number) => Array.from({ length }, (_, i) => i);
 
 async function take<T>(from: AsyncIterable<T>, count = Number.POSITIVE_INFINITY): Promise<T[]> {
@@ -46,7 +45,7 @@ async function take<T>(from: AsyncIterable<T>, count = Number.POSITIVE_INFINITY)
 describe.each<[string, Collections]>([
   ['member', member],
   ['client', client],
-])('a %s of a real node', LONG_TIMEOUT, (side, smalti) => {
+])('a %s of a real node', (side, smalti) => {
   it('keeps reads and writes in call order', async () => {
     const cell = smalti.cell<number>(`${side} order`);
     const calls = range(1_500).map((i) => [cell.set(i), cell.get()] as const);
@@ -87,7 +86,7 @@ describe.each<[string, Collections]>([
   });
 });
 
-describe('a client', LONG_TIMEOUT, () => {
+describe('a client', () => {
   it.each([[{}], [{ password: 'wrong' }]])('is denied with the options %j', async (options) => {
     await expect(connectSmalti(address, options)).rejects.toMatchObject({ code: 'DENIED' });
   });
@@ -130,7 +129,7 @@ describe('a client', LONG_TIMEOUT, () => {
   });
 });
 
-describe('the HTTP port', LONG_TIMEOUT, () => {
+describe('the HTTP port', () => {
   async function statusOf(path: string, headers: Record<string, string>): Promise<number | undefined> {
     const sent = request(`http://${address}${path}`, {
       agent: false,

@@ -63,7 +63,7 @@ function collect<T>(results: AsyncIterable<T>) {
   return { seen, ended: read() };
 }
 
-describe.each(['member', 'client'])('live queries on a %s', { timeout: 60_000 }, (on) => {
+describe.each(['member', 'client'])('live queries on a %s', (on) => {
   it('reruns none of 1,000 queries that a write does not touch, and yields no equal result', async () => {
     const { cluster, live, commands, runs } = await start(on);
     const readers = Array.from({ length: 1_001 }, (_, key) => collect(live.count(String(key))));
@@ -154,7 +154,7 @@ describe.each(['member', 'client'])('live queries on a %s', { timeout: 60_000 },
   });
 });
 
-describe('live queries', { timeout: 60_000 }, () => {
+describe('live queries', () => {
   it('wait on an isolated member, whose first result is never stale', async () => {
     const { cluster, next } = await start('member');
     const leader = await cluster.leader();

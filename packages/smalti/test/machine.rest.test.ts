@@ -48,7 +48,7 @@ async function smalti(...args: string[]): Promise<string> {
   return stdout + stderr;
 }
 
-describe('three members with a defined machine', { timeout: 90_000 }, () => {
+describe('three members with a defined machine', () => {
   const peers = addresses.slice(0, 3);
   const options = (at: number) => ({
     ...optionsOf(`n${at}`, peers[at]),
@@ -170,7 +170,7 @@ it('keeps the type of the collections for untyped options', () => {
   expectTypeOf(() => openSmalti(JSON.parse('{}'))).returns.resolves.toHaveProperty('map');
 });
 
-describe('one member', { timeout: 60_000 }, () => {
+describe('one member', () => {
   it('starts a new group at the newest version, and accepts only commands that do not grow while memory is full', async () => {
     await using member = await openSmalti({ ...optionsOf('full'), machine: shop });
     await member.commands.supply({ item: 'tea', count: 1 });
@@ -230,9 +230,7 @@ describe('one member', { timeout: 60_000 }, () => {
   });
 });
 
-it('runs a hand-written machine without snapshots, whose second member catches up from the log and leaves', {
-  timeout: 60_000,
-}, async () => {
+it('runs a hand-written machine without snapshots, whose second member catches up from the log and leaves', async () => {
   function counter(): NodeMachine<number, void, number> {
     let total = 0;
     return {

@@ -91,7 +91,7 @@ it('a repeating task runs again after an exception, and after a hold', async () 
   expect(times).toEqual([1, 2, 4.5, 5]);
 });
 
-describe('a leader with a running action', { timeout: 60_000 }, () => {
+describe('a leader with a running action', () => {
   /** The attempts run until `finish`, and then store a note. */
   async function start(nodes = 3) {
     const signals: AbortSignal[] = [];

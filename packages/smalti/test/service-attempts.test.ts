@@ -54,7 +54,7 @@ function setUp(run: Run, options?: Options, hook?: Hook) {
   return { service, starts, log };
 }
 
-describe('a task that replaces a running one', { timeout: 60_000 }, () => {
+describe('a task that replaces a running one', () => {
   /** Starts an attempt with the input `old` under the key `price`. It runs until the test resolves `slow`. */
   async function startSlowAttempt(onStart: Run = () => {}) {
     const [started, slow] = [[] as string[], Promise.withResolvers<void>()];
@@ -235,5 +235,5 @@ describe('giveBack', () => {
     expect(starts).toHaveLength(3);
     expect((starts[2] as number) - (starts[1] as number)).toBeGreaterThanOrEqual(60_000);
     expect(await cluster.node('n1').scheduled.list()).toMatchObject([{ attempts: 1, hasOpenAttempt: false }]);
-  }, 60_000);
+  });
 });

@@ -191,7 +191,7 @@ describe('connectService', () => {
     const settled = Object.entries(calls).map(([call, result]) => result.finally(() => order.push(call)));
     expect(await outcomesOf(...settled)).toEqual(['TIMEOUT', 0, ADA]);
     expect(order).toEqual(['spin', 'count', 'hold']);
-  }, 30_000);
+  });
 });
 
 describe('the caller', () => {

@@ -60,7 +60,7 @@ it('the status warns after a termination', async () => {
   });
 });
 
-describe('a command of a client', { timeout: 60_000 }, () => {
+describe('a command of a client', () => {
   const options = { timeoutMs: 60_000 };
 
   /** The first `fatalRuns` runs of `add` crash their leader. */

@@ -27,7 +27,7 @@ const planner = (send: (input: string, context: ActionContext) => unknown = () =
     },
   });
 
-describe.each([false, true])('tasks in a cluster with paging %s', { timeout: 60_000 }, (paging) => {
+describe.each([false, true])('tasks in a cluster with paging %s', (paging) => {
   it('take effect once and never early across a crash, and on time across skipped days', async () => {
     await using cluster = await testCluster({ machine: planner(), paging, logger });
     const leader = await cluster.leader();
@@ -51,7 +51,7 @@ describe.each([false, true])('tasks in a cluster with paging %s', { timeout: 60_
   });
 });
 
-it('a deposed leader aborts its action, and its successor runs it again', { timeout: 60_000 }, async () => {
+it('a deposed leader aborts its action, and its successor runs it again', async () => {
   const attempts: ActionContext[] = [];
   const machine = planner((_, context) => attempts.push(context) === 3 || new Promise(() => {}));
   await using cluster = await testCluster({ machine, logger });
@@ -69,7 +69,7 @@ it('a deposed leader aborts its action, and its successor runs it again', { time
   expect(await scheduled.list()).toEqual([]);
 });
 
-describe.each(['tick', 'act'])('the task %s, which repeats without a delay,', { timeout: 60_000 }, (name) => {
+describe.each(['tick', 'act'])('the task %s, which repeats without a delay,', (name) => {
   let runs = 0;
   const repeater = (act: () => unknown) =>
     defineService({

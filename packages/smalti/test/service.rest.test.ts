@@ -83,117 +83,113 @@ const depositTimes =
   ({ balances }: { balances: MachineMap<number> }, amount: number) =>
     balances.update('ada', (balance = 0) => balance + factor * amount);
 
-describe.each([{ paging: false }, { paging: true }])(
-  'a service with paging $paging',
-  { timeout: 60_000 },
-  ({ paging }) => {
-    it('fails only the call that is at fault', async () => {
-      await using cluster = await testCluster({ machine: journal, paging, logger });
-      await expectContainedFailures(cluster.node((await cluster.leader()) === 'n1' ? 'n2' : 'n1'));
-    });
+describe.each([{ paging: false }, { paging: true }])('a service with paging $paging', ({ paging }) => {
+  it('fails only the call that is at fault', async () => {
+    await using cluster = await testCluster({ machine: journal, paging, logger });
+    await expectContainedFailures(cluster.node((await cluster.leader()) === 'n1' ? 'n2' : 'n1'));
+  });
 
-    it('stores the random values that it has acknowledged, once and in order, across crashes of its leaders', async () => {
-      await using cluster = await testCluster({ machine: journal, paging, logger });
-      const client = await cluster.connect();
-      const acknowledged: string[] = [];
-      for (let crash = 0; crash < 3; crash++) {
-        const leader = await cluster.leader();
-        const append = () => Array.from({ length: 20 }, (_, at) => client.commands.append(`${crash}.${at}`));
-        const calls = append();
-        await calls[0];
-        calls.push(...append());
-        cluster.crash(leader);
-        acknowledged.push(...(await Promise.all(calls)));
-        await cluster.restart(leader);
-        await cluster.run(cluster.node(await cluster.leader()).group.checkpoints.take());
-      }
-      for (const node of cluster.nodes) expect(await node.queries.lines()).toEqual(acknowledged);
-    });
-
-    it('discards the run of an isolated leader, and answers with that of its successor', async () => {
-      let runs = 0;
-      const machine = defineService({
-        ...bank,
-        commands: { deposit: (state) => depositTimes(1)(state, ++runs) },
-      });
-      await using cluster = await testCluster({ machine, paging });
+  it('stores the random values that it has acknowledged, once and in order, across crashes of its leaders', async () => {
+    await using cluster = await testCluster({ machine: journal, paging, logger });
+    const client = await cluster.connect();
+    const acknowledged: string[] = [];
+    for (let crash = 0; crash < 3; crash++) {
       const leader = await cluster.leader();
-      cluster.partition([leader]);
-      const balance = cluster.node(leader).commands.deposit(undefined, { timeoutMs: 60_000 });
-      await cluster.leader();
-      expect(runs).toBe(1);
-      cluster.heal();
-      expect({ balance: await balance, runs }).toEqual({ balance: 2, runs: 2 });
-    });
-
-    it('keeps its history when a node restarts with an edited handler, and follows the code of the leader', async () => {
-      const machine = defineService({ ...bank, commands: { deposit: depositTimes(1) } });
-      const edited = defineService({
-        ...bank,
-        commands: { deposit: depositTimes(2) },
-        queries: { balance: ({ balances }) => balances.get('ada') },
-      });
-      await using cluster = await testCluster({ machine, paging });
-      const leader = await cluster.leader();
-      const followers = cluster.ids.filter((id) => id !== leader);
-      await cluster.node(leader).commands.deposit(100);
-      for (const id of followers) {
-        const { queries } = await cluster.restart(id, { machine: edited });
-        expect(await queries.balance()).toBe(100);
-      }
-      const follower = await cluster.restart(followers[0] as string);
-      expect(follower.queries).toHaveProperty('balance');
-      expect(await follower.commands.deposit(1)).toBe(101);
+      const append = () => Array.from({ length: 20 }, (_, at) => client.commands.append(`${crash}.${at}`));
+      const calls = append();
+      await calls[0];
+      calls.push(...append());
       cluster.crash(leader);
-      expect(await follower.commands.deposit(1)).toBe(103);
-    });
+      acknowledged.push(...(await Promise.all(calls)));
+      await cluster.restart(leader);
+      await cluster.run(cluster.node(await cluster.leader()).group.checkpoints.take());
+    }
+    for (const node of cluster.nodes) expect(await node.queries.lines()).toEqual(acknowledged);
+  });
 
-    it('takes over the data and the clients of defineMachine, one node at a time', async () => {
-      const commands = { deposit: depositTimes(1) };
-      const service = defineService({ ...bank, version: 2, logWritesSince: 2, commands });
-      await using cluster = await testCluster({
-        machine: defineMachine({ ...bank, commands }),
-        paging,
-        logger,
-      });
-      const client = await cluster.connect();
-      let balance = await client.commands.deposit(100);
-      for (const id of cluster.ids) {
-        const member = await cluster.restart(id, { machine: service });
-        expect(await member.commands.deposit(1)).toBe(++balance);
-        expect(await client.commands.deposit(1)).toBe(++balance);
-      }
-      await cluster.advance(15_000);
-      expect(cluster.node('n1').group.status().machineVersion.inForce).toBe(2);
-      await expect(client.commands.deposit(1n as never)).rejects.toMatchObject(rejected('exception'));
+  it('discards the run of an isolated leader, and answers with that of its successor', async () => {
+    let runs = 0;
+    const machine = defineService({
+      ...bank,
+      commands: { deposit: (state) => depositTimes(1)(state, ++runs) },
+    });
+    await using cluster = await testCluster({ machine, paging });
+    const leader = await cluster.leader();
+    cluster.partition([leader]);
+    const balance = cluster.node(leader).commands.deposit(undefined, { timeoutMs: 60_000 });
+    await cluster.leader();
+    expect(runs).toBe(1);
+    cluster.heal();
+    expect({ balance: await balance, runs }).toEqual({ balance: 2, runs: 2 });
+  });
+
+  it('keeps its history when a node restarts with an edited handler, and follows the code of the leader', async () => {
+    const machine = defineService({ ...bank, commands: { deposit: depositTimes(1) } });
+    const edited = defineService({
+      ...bank,
+      commands: { deposit: depositTimes(2) },
+      queries: { balance: ({ balances }) => balances.get('ada') },
+    });
+    await using cluster = await testCluster({ machine, paging });
+    const leader = await cluster.leader();
+    const followers = cluster.ids.filter((id) => id !== leader);
+    await cluster.node(leader).commands.deposit(100);
+    for (const id of followers) {
+      const { queries } = await cluster.restart(id, { machine: edited });
+      expect(await queries.balance()).toBe(100);
+    }
+    const follower = await cluster.restart(followers[0] as string);
+    expect(follower.queries).toHaveProperty('balance');
+    expect(await follower.commands.deposit(1)).toBe(101);
+    cluster.crash(leader);
+    expect(await follower.commands.deposit(1)).toBe(103);
+  });
+
+  it('takes over the data and the clients of defineMachine, one node at a time', async () => {
+    const commands = { deposit: depositTimes(1) };
+    const service = defineService({ ...bank, version: 2, logWritesSince: 2, commands });
+    await using cluster = await testCluster({
+      machine: defineMachine({ ...bank, commands }),
+      paging,
+      logger,
+    });
+    const client = await cluster.connect();
+    let balance = await client.commands.deposit(100);
+    for (const id of cluster.ids) {
+      const member = await cluster.restart(id, { machine: service });
+      expect(await member.commands.deposit(1)).toBe(++balance);
       expect(await client.commands.deposit(1)).toBe(++balance);
-    });
+    }
+    await cluster.advance(15_000);
+    expect(cluster.node('n1').group.status().machineVersion.inForce).toBe(2);
+    await expect(client.commands.deposit(1n as never)).rejects.toMatchObject(rejected('exception'));
+    expect(await client.commands.deposit(1)).toBe(++balance);
+  });
 
-    it('replays a seed of explore with the same random numbers', async () => {
-      const runs: number[][] = [];
-      await explore(
-        { machine: journal, paging, seeds: THOROUGH ? [1, 1, 2, 3, 4, 5] : [1, 1] },
-        async ({ cluster, injectFaults, onEachClient }) => {
-          const client = await cluster.connect();
-          expectTypeOf(client).toHaveProperty('live');
-          expectTypeOf(() => onEachClient(({ live }) => live.lines())).returns.toBeVoid();
-          const faults = injectFaults(THOROUGH ? 30_000 : 3_000);
-          const numbers: number[] = [];
-          while (numbers.length < (THOROUGH ? 100 : 10)) {
-            numbers.push((await client.commands.context(undefined, { timeoutMs: 120_000 })).number);
-            await cluster.sleep(300);
-          }
-          await faults;
-          expect(new Set(numbers).size).toBe(numbers.length);
-          runs.push(numbers);
-        },
-      );
-      expect(runs[1]).toEqual(runs[0]);
-    });
-  },
-);
+  it('replays a seed of explore with the same random numbers', async () => {
+    const runs: number[][] = [];
+    await explore(
+      { machine: journal, paging, seeds: THOROUGH ? [1, 1, 2, 3, 4, 5] : [1, 1] },
+      async ({ cluster, injectFaults, onEachClient }) => {
+        const client = await cluster.connect();
+        expectTypeOf(client).toHaveProperty('live');
+        expectTypeOf(() => onEachClient(({ live }) => live.lines())).returns.toBeVoid();
+        const faults = injectFaults(THOROUGH ? 30_000 : 3_000);
+        const numbers: number[] = [];
+        while (numbers.length < (THOROUGH ? 100 : 10)) {
+          numbers.push((await client.commands.context(undefined, { timeoutMs: 120_000 })).number);
+          await cluster.sleep(300);
+        }
+        await faults;
+        expect(new Set(numbers).size).toBe(numbers.length);
+        runs.push(numbers);
+      },
+    );
+    expect(runs[1]).toEqual(runs[0]);
+  });
+});
 
-describe('the callers of a service', { timeout: 60_000 }, () => {
+describe('the callers of a service', () => {
   it('are named by a member, which may also call internal commands', async () => {
     await using member = await openSmalti({ machine: journal, logger });
     const { commands, queries } = member;
@@ -245,7 +241,7 @@ it('restart refuses the code of another machine, and leaves the node running', a
   expect(await cluster.node('n1').commands.double('1')).toBe(2);
 });
 
-describe('testService', { timeout: 60_000 }, () => {
+describe('testService', () => {
   it('has the results and errors of a member', () => expectContainedFailures(testJournal()));
 
   it('gives handlers the caller, the time and the random numbers that the test chooses', async () => {
@@ -266,7 +262,7 @@ describe('testService', { timeout: 60_000 }, () => {
   });
 });
 
-describe('a mistake in the use of a service', { timeout: 60_000 }, () => {
+describe('a mistake in the use of a service', () => {
   const machine = defineService({
     name: 'example.com/mistakes',
     state: { amounts: mapOf<number>() },

@@ -141,7 +141,7 @@ it('changes nothing without a filter, with an empty one, or without the token', 
   expect(await keys()).toEqual(['a/0']);
 });
 
-it('finds a task behind many others', { timeout: 60_000 }, async () => {
+it('finds a task behind many others', async () => {
   const { keys, plan, send } = await openNode();
   for (let part = 0; part < 21; part++) await plan({ prefix: `a/${part}/`, name: 'timer', count: 1_000 });
   await plan({ prefix: 'z/', name: 'mail' });

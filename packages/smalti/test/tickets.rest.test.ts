@@ -49,7 +49,6 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-const LONG_TIMEOUT = { timeout: 60_000 };
 const DENIED = { code: 'DENIED' };
 const issue = (grants: IssuedGrants, ttlMs?: number) => issueTicket({ key, subject: 'ada', grants, ttlMs });
 
@@ -59,7 +58,7 @@ async function connect(ticket: ConnectOptions['ticket']) {
   return client;
 }
 
-describe('a client with a ticket', LONG_TIMEOUT, () => {
+describe('a client with a ticket', () => {
   it('has deduplication keys of its own', async () => {
     const grants = { put: ['reports'], work: ['reports'] };
     const queueOf = async (subject: string) =>
@@ -294,7 +293,7 @@ describe('a client with a ticket', LONG_TIMEOUT, () => {
   });
 });
 
-describe('the other entry points', LONG_TIMEOUT, async () => {
+describe('the other entry points', async () => {
   const ticket = await issue({ read: ['public'], write: [{ prefix: 'ada:' }] });
   const request = (method: string, path: string, token: string, headers = {}) =>
     fetch(`http://${address}${path}`, { method, headers: { authorization: `Bearer ${token}`, ...headers } });
@@ -365,7 +364,7 @@ describe('the other entry points', LONG_TIMEOUT, async () => {
   });
 });
 
-describe('a node', LONG_TIMEOUT, () => {
+describe('a node', () => {
   it('adds a process only with a ticket that grants its id, and never asks a member again', async () => {
     const joining = { ...nodeOptions(1), join: [listens[0] as string], preference: 'observer' } as const;
     const refusals = [
@@ -479,29 +478,25 @@ describe('a node', LONG_TIMEOUT, () => {
   });
 });
 
-it(
-  'a subject gets a share of the HTTP connections, which leaves room for the password',
-  LONG_TIMEOUT,
-  async () => {
-    await using node = await openSmalti({
-      ...served,
-      inMemory: true,
-      ticketKeyFile,
-      limits: { maxHttpConnections: 10 },
-    });
-    const agent = new Agent({ keepAlive: true });
-    onTestFinished(() => agent.destroy());
-    const put = async (credential: string) => {
-      const options = { agent, method: 'PUT', headers: { authorization: `Bearer ${credential}` } };
-      const [response] = await once(
-        request(`http://${node.servers.http}/kv/cart`, options).end('v'),
-        'response',
-      );
-      return response.statusCode;
-    };
-    const ticket = await issue({ write: ['cart'] });
-    const statuses = await Promise.all(Array.from({ length: 7 }, () => put(ticket)));
-    expect(statuses.sort()).toEqual([204, 204, 204, 204, 204, 503, 503]);
-    expect(await put(password)).toBe(204);
-  },
-);
+it('a subject gets a share of the HTTP connections, which leaves room for the password', async () => {
+  await using node = await openSmalti({
+    ...served,
+    inMemory: true,
+    ticketKeyFile,
+    limits: { maxHttpConnections: 10 },
+  });
+  const agent = new Agent({ keepAlive: true });
+  onTestFinished(() => agent.destroy());
+  const put = async (credential: string) => {
+    const options = { agent, method: 'PUT', headers: { authorization: `Bearer ${credential}` } };
+    const [response] = await once(
+      request(`http://${node.servers.http}/kv/cart`, options).end('v'),
+      'response',
+    );
+    return response.statusCode;
+  };
+  const ticket = await issue({ write: ['cart'] });
+  const statuses = await Promise.all(Array.from({ length: 7 }, () => put(ticket)));
+  expect(statuses.sort()).toEqual([204, 204, 204, 204, 204, 503, 503]);
+  expect(await put(password)).toBe(204);
+});

@@ -62,7 +62,7 @@ async function connectRedis({ servers }: Smalti): Promise<RespClient> {
 describe.each<[string, Collections]>([
   ['member', third],
   ['client', client],
-])('the topics of a %s', LONG_TIMEOUT, (side, smalti) => {
+])('the topics of a %s', (side, smalti) => {
   it('exchange messages with another node in order, each after the earlier writes', async () => {
     const [here, there] = [smalti.topic<number>(`${side} ü`), first.topic<number>(`${side} ü`)];
     using mine = await here.subscribe();
@@ -130,40 +130,35 @@ describe.each<[string, Collections]>([
   });
 });
 
-it(
-  'a script publishes once from any node, in order with the other messages of its connection',
-  LONG_TIMEOUT,
-  async () => {
-    using subscription = await first.topic<number>('script').subscribe();
-    const script = (value: number) => `return redis.call('publish', 'script', ${value})`;
-    const undone = "redis.call('publish', 'script', 0) return string.rep(string.rep('x', 1000), 17000)";
-    for (const member of members) {
-      const redis = await connectRedis(member);
-      const replies = await redis.pipeline([
-        ['EVAL', script(1), '0'],
-        ['PUBLISH', 'script', '2'],
-        ['EVAL', undone, '0'],
-        ['MULTI'],
-        ['EVAL', script(3), '0'],
-        ['PUBLISH', 'script', '4'],
-        ['EXEC'],
-      ]);
-      expect(replies.at(-1)).toEqual([1, 1]);
-      expect(await take(subscription, 4)).toEqual([1, 2, 3, 4].map(message));
-    }
-    const redis = await connectRedis(first);
-    expect(String(await redis.call('EVAL_RO', script(5), '0'))).toMatch(/on @user_script:1\.$/);
-    expect(await redis.call('PUBLISH', 'script', '6')).toBe(1);
-    expect(await take(subscription, 1)).toEqual([message(6)]);
-  },
-);
+it('a script publishes once from any node, in order with the other messages of its connection', async () => {
+  using subscription = await first.topic<number>('script').subscribe();
+  const script = (value: number) => `return redis.call('publish', 'script', ${value})`;
+  const undone = "redis.call('publish', 'script', 0) return string.rep(string.rep('x', 1000), 17000)";
+  for (const member of members) {
+    const redis = await connectRedis(member);
+    const replies = await redis.pipeline([
+      ['EVAL', script(1), '0'],
+      ['PUBLISH', 'script', '2'],
+      ['EVAL', undone, '0'],
+      ['MULTI'],
+      ['EVAL', script(3), '0'],
+      ['PUBLISH', 'script', '4'],
+      ['EXEC'],
+    ]);
+    expect(replies.at(-1)).toEqual([1, 1]);
+    expect(await take(subscription, 4)).toEqual([1, 2, 3, 4].map(message));
+  }
+  const redis = await connectRedis(first);
+  expect(String(await redis.call('EVAL_RO', script(5), '0'))).toMatch(/on @user_script:1\.$/);
+  expect(await redis.call('PUBLISH', 'script', '6')).toBe(1);
+  expect(await take(subscription, 1)).toEqual([message(6)]);
+});
 
 it.each([
   ['small', '0'],
   ['too large for the log', '0'.repeat(65_537)],
 ])(
   'the messages and the notifications of a pipeline keep their order on another node, if a message is %s',
-  LONG_TIMEOUT,
   async (_, payload) => {
     const [subscriber, publisher] = [await connectRedis(first), await connectRedis(second)];
     for (const channel of ['__keyevent@0__:hset', 'ordered']) await subscriber.call('SUBSCRIBE', channel);
@@ -175,44 +170,36 @@ it.each([
   },
 );
 
-it(
-  'keyspace notifications follow the option, until CONFIG SET changes them on all nodes',
-  LONG_TIMEOUT,
-  async () => {
-    using hashes = await first.topic('__keyevent@0__:hset', { codec: textCodec }).subscribe();
-    using strings = await third.topic('__keyevent@0__:set', { codec: textCodec }).subscribe();
-    await client.cell('unnoticed').set(1);
-    await client.map('users').set('ada', 1);
-    expect(await take(hashes, 1)).toEqual([message('users')]);
-    const [redis, name] = [await connectRedis(second), 'notify-keyspace-events'];
-    const replies = await redis.pipeline([
-      ['CONFIG', 'SET', name, 'E$'],
-      ['CONFIG', 'GET', name],
-    ]);
-    expect(replies).toEqual(['OK', [name, '$E']]);
-    await client.cell('noticed').set(1);
-    expect(await take(strings, 1)).toEqual([message('noticed')]);
-  },
-);
+it('keyspace notifications follow the option, until CONFIG SET changes them on all nodes', async () => {
+  using hashes = await first.topic('__keyevent@0__:hset', { codec: textCodec }).subscribe();
+  using strings = await third.topic('__keyevent@0__:set', { codec: textCodec }).subscribe();
+  await client.cell('unnoticed').set(1);
+  await client.map('users').set('ada', 1);
+  expect(await take(hashes, 1)).toEqual([message('users')]);
+  const [redis, name] = [await connectRedis(second), 'notify-keyspace-events'];
+  const replies = await redis.pipeline([
+    ['CONFIG', 'SET', name, 'E$'],
+    ['CONFIG', 'GET', name],
+  ]);
+  expect(replies).toEqual(['OK', [name, '$E']]);
+  await client.cell('noticed').set(1);
+  expect(await take(strings, 1)).toEqual([message('noticed')]);
+});
 
-it(
-  'a client receives its own burst, although it exceeds the queue for a subscriber',
-  LONG_TIMEOUT,
-  async () => {
-    const topic = client.topic('echo', { codec: textCodec });
-    using subscription = await topic.subscribe({ maxBytes: 2 ** 30 });
-    await Promise.all(range(300).map(() => topic.publish('x'.repeat(100_000))));
-    await topic.publish('last');
-    let count = 0;
-    for await (const event of subscription) {
-      if (event.type === 'lagged' || event.value === 'last') break;
-      count++;
-    }
-    expect(count).toBe(300);
-  },
-);
+it('a client receives its own burst, although it exceeds the queue for a subscriber', async () => {
+  const topic = client.topic('echo', { codec: textCodec });
+  using subscription = await topic.subscribe({ maxBytes: 2 ** 30 });
+  await Promise.all(range(300).map(() => topic.publish('x'.repeat(100_000))));
+  await topic.publish('last');
+  let count = 0;
+  for await (const event of subscription) {
+    if (event.type === 'lagged' || event.value === 'last') break;
+    count++;
+  }
+  expect(count).toBe(300);
+});
 
-it('a ticket needs read to subscribe, and write to publish', LONG_TIMEOUT, async () => {
+it('a ticket needs read to subscribe, and write to publish', async () => {
   const connectWith = async (grants: IssuedGrants) =>
     connectSmalti(first.servers.http as string, {
       ticket: await issueTicket({ key: servers.ticketKey, subject: 'ada', grants }),
@@ -233,28 +220,24 @@ it('a ticket needs read to subscribe, and write to publish', LONG_TIMEOUT, async
   expect(await take(subscription, 1)).toEqual([message('allowed')]);
 });
 
-it(
-  'a member sends its last message before it closes, and its client subscribes on another node',
-  LONG_TIMEOUT,
-  async () => {
-    // A client starts at a random address, and this client must start at the last address.
-    const random = vi.spyOn(Math, 'random').mockReturnValue(0.99);
-    const addresses = members.map(({ servers }) => servers.http as string);
-    await using moving = await connectSmalti(addresses, { password, logger }).finally(() =>
-      random.mockRestore(),
-    );
-    using remote = await moving.topic('failover').subscribe();
-    using local = await first.topic('last').subscribe();
-    const ended = (await third.topic('quiet').subscribe()).next();
-    void third.cell('last').set(1);
-    void third.topic('last').publish('goodbye');
-    await third.close();
-    expect(await take(local, 1)).toEqual([message('goodbye')]);
-    expect(await ended).toMatchObject({ done: true });
-    await expect(third.topic('last').publish('late')).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
-    await expect(third.topic('last').subscribe()).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
-    expect(await take(remote, 1)).toEqual([{ type: 'lagged' }]);
-    await second.topic('failover').publish('moved');
-    expect(await take(remote, 1)).toEqual([message('moved')]);
-  },
-);
+it('a member sends its last message before it closes, and its client subscribes on another node', async () => {
+  // A client starts at a random address, and this client must start at the last address.
+  const random = vi.spyOn(Math, 'random').mockReturnValue(0.99);
+  const addresses = members.map(({ servers }) => servers.http as string);
+  await using moving = await connectSmalti(addresses, { password, logger }).finally(() =>
+    random.mockRestore(),
+  );
+  using remote = await moving.topic('failover').subscribe();
+  using local = await first.topic('last').subscribe();
+  const ended = (await third.topic('quiet').subscribe()).next();
+  void third.cell('last').set(1);
+  void third.topic('last').publish('goodbye');
+  await third.close();
+  expect(await take(local, 1)).toEqual([message('goodbye')]);
+  expect(await ended).toMatchObject({ done: true });
+  await expect(third.topic('last').publish('late')).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
+  await expect(third.topic('last').subscribe()).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
+  expect(await take(remote, 1)).toEqual([{ type: 'lagged' }]);
+  await second.topic('failover').publish('moved');
+  expect(await take(remote, 1)).toEqual([message('moved')]);
+});

@@ -39,4 +39,4 @@ it('a member and a client get the whole content from a node in memory that was r
     for (const from of [stale, '1000:0'])
       expect(await firstAfter(from)).toMatchObject({ type: 'lagged', state: { size: 4 } });
   }
-}, 60_000);
+});

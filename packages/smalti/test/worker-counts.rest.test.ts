@@ -12,9 +12,7 @@ function deferred<Value>() {
   return { promise, resolve };
 }
 
-it('a node counts the work() calls of all members and clients, busy or idle', {
-  timeout: 60_000,
-}, async () => {
+it('a node counts the work() calls of all members and clients, busy or idle', async () => {
   const home = mkdtempSync(join(tmpdir(), 'smalti-worker-counts-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
   const [first = '', second = ''] = await freeAddresses(2);

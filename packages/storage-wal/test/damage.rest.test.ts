@@ -158,7 +158,7 @@ describe('a damaged directory', () => {
     expect(outcomes.doubt).toBe(doubtful);
     expect(doubtful).toBeGreaterThan(200);
     expect(outcomes.refused).toBeGreaterThan(500);
-  }, 180_000);
+  });
 
   it('is opened without its last batch if that was torn at any byte (H42)', () => {
     const { world, before, all } = createDirectory();
@@ -182,7 +182,7 @@ describe('a damaged directory', () => {
       expect(found.hardState.doubt).toBe(!whole && (inFirst || cut > last.to - SECTOR));
       expect(found.other.doubt).toBe(inFirst);
     }
-  }, 180_000);
+  });
 
   it('is opened without its last batch, whichever of its sectors were never written (H42)', () => {
     const { world, before, all } = createDirectory();

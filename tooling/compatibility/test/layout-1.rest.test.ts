@@ -23,7 +23,6 @@ beforeAll(async () => {
 
 it.each(THOROUGH ? seeds(SEEDS, 40) : [30])(
   'ten days of backups that 0.8.0 writes in layout 1, with faults and a second writer, offer only true states: seed %i',
-  { timeout: 300_000 },
   async (seed) => {
     const { problems, counts } = await runRestores(seed, uploaders);
     expect(problems).toEqual([]);

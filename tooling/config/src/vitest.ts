@@ -22,8 +22,9 @@ const exclude = [
 ];
 
 const defaultSettings: Settings = {
-  // This timeout is far longer than any test takes on a busy machine, so a test that reaches it has hung.
-  testTimeout: THOROUGH ? 900_000 : 120_000,
+  // A test that reaches this timeout has hung. It allows for a host that is ten times slower than a fast one,
+  // so a test should not set a shorter one.
+  testTimeout: THOROUGH ? 900_000 : 300_000,
   hookTimeout: 60_000,
   // Many tests run a compliance suite on a plugin that lacks an ability on purpose.
   execArgv: ['--disable-warning=SkippedCasesWarning'],

@@ -53,7 +53,7 @@ it('each step of the change can be rolled back, and every node always answers co
   await deploy(old, added);
   await fill();
   await deploy(switched, added, switched, removed, switched, removed);
-}, 60_000);
+});
 
 it('no step loses a field that it does not change, or the price of a row without euros', async () => {
   const editor = defineService({

@@ -111,7 +111,6 @@ it('the sample names rows of the matrix', () => {
 
 it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title)))(
   '%s',
-  { timeout: 300_000 },
   async (_, { fault, victim, paging, effect, report }) => {
     const isPaged = paging === 'paged';
     const isSlowest = fault === 'syncs are slow and the event loop is busy';
@@ -184,7 +183,6 @@ it.each(TESTS.filter(([title]) => THOROUGH || DEFAULT_RUN_TESTS.includes(title))
 
 it.runIf(THOROUGH).each(SLOW_HOSTS.flatMap((fault) => ANY_PAGING.map((paging) => [fault, paging] as const)))(
   '%s on all nodes, and the leader is killed, %s',
-  { timeout: 300_000 },
   async (fault, paging) => {
     const scenario = { fault, isPaged: paging === 'paged', seed: FIRST_SEED, killsLeader: true };
     const { during, after } = await runFault({ ...scenario, victim: 'all nodes' });

@@ -4,7 +4,7 @@ import { run, SCENARIOS, type ScenarioName } from '../src/scripts/scenarios.ts';
 
 const SEEDS = seeds([1], 12);
 
-describe('scripts', { timeout: 120_000 }, () => {
+describe('scripts', () => {
   it.each(Object.keys(SCENARIOS) as ScenarioName[])('%s', async (name) => {
     for (const seed of SEEDS) await expect(run(name, seed), `seed ${seed}`).resolves.toBeUndefined();
   });

@@ -3,9 +3,7 @@ import { testCluster } from 'smalti/testing';
 import { describe, expect, it } from 'vitest';
 import { drawSlowPlan, LOSSES, runSlowHosts, SLOWEST_PLAN } from '../src/slow-hosts/run.ts';
 
-describe('a group on slow hosts serves writes again after it has lost its leader', {
-  timeout: 120_000,
-}, () => {
+describe('a group on slow hosts serves writes again after it has lost its leader', () => {
   it('at the lowest speed', async () => {
     expect(await runSlowHosts(SLOWEST_PLAN)).toHaveLength(LOSSES.length);
   });

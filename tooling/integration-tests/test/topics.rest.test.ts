@@ -4,7 +4,7 @@ import { run, SCENARIOS, type ScenarioName } from '../src/topics/scenarios.ts';
 
 const SEEDS = seeds([1], 12);
 
-describe('publish and subscribe', { timeout: 120_000 }, () => {
+describe('publish and subscribe', () => {
   it.each(Object.keys(SCENARIOS) as ScenarioName[])('%s', async (name) => {
     for (const seed of SEEDS) await expect(run(name, seed), `seed ${seed}`).resolves.toBeUndefined();
   });

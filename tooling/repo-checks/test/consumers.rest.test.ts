@@ -43,16 +43,12 @@ it.each([
       '@smalti/two': "export type { Socket } from '@smalti/two';",
     },
   ],
-] as const)(
-  'finds exactly the names that are missing with the types of %s',
-  { timeout: 60_000 },
-  (host, lines) => {
-    expect(findViolations(host, [...VALID_DECLARATIONS, ...Object.values(lines)].join('\n'))).toEqual(
-      Object.keys(lines).map((what, i) =>
-        expect.stringMatching(
-          new RegExp(`^packages/one/dist/index.d.ts:${VALID_DECLARATIONS.length + i + 1}: error TS.*${what}`),
-        ),
+] as const)('finds exactly the names that are missing with the types of %s', (host, lines) => {
+  expect(findViolations(host, [...VALID_DECLARATIONS, ...Object.values(lines)].join('\n'))).toEqual(
+    Object.keys(lines).map((what, i) =>
+      expect.stringMatching(
+        new RegExp(`^packages/one/dist/index.d.ts:${VALID_DECLARATIONS.length + i + 1}: error TS.*${what}`),
       ),
-    );
-  },
-);
+    ),
+  );
+});

@@ -41,9 +41,7 @@ describe('this repository', () => {
     expect(checkWalks({ path: ARCHITECTURE_PAGE, text }, repository).map(format)).toEqual([]);
   });
 
-  it('has examples that compile, and in a thorough run also run if they are marked to', {
-    timeout: THOROUGH ? 600_000 : 120_000,
-  }, () => {
+  it('has examples that compile, and in a thorough run also run if they are marked to', () => {
     const documents = [...readDocuments(repositoryRoot), ...readComments(repositoryRoot)];
     const examples = documents
       .flatMap(extractExamples)
@@ -53,7 +51,6 @@ describe('this repository', () => {
 
   it.each(oneIn(2, ['DOM', 'Node.js'] as const))(
     'compiles for consumers, including declarations, with the types of %s',
-    { timeout: 60_000 },
     (host) => {
       // Skip the adapters: the test of the `smalti` package already compiles them, in packed form and with
       // their frameworks' types.
@@ -73,7 +70,6 @@ describe('this repository', () => {
 
   it.each(publishedPackages(repository).map(({ folder }) => folder))(
     '%s can be published',
-    { timeout: 60_000 },
     async (folder) => {
       const published = publishedPackages(repository).filter((each) => each.folder === folder);
       const violations = await Promise.all(published.map((each) => runPublint(repositoryRoot, each)));

@@ -50,5 +50,4 @@ it.each(Object.entries(TESTS))(
       ...filters,
     ]);
   },
-  300_000,
 );

@@ -141,7 +141,7 @@ describe('mutation sites', () => {
   });
 });
 
-it.runIf(THOROUGH)('tests see a changed source, and no other run does', { timeout: 120_000 }, async () => {
+it.runIf(THOROUGH)('tests see a changed source, and no other run does', async () => {
   const runner = new TestRunner('packages/raft');
   const test = 'packages/raft/test/formats/skip.test.ts';
   const file = 'packages/raft/src/formats/skip.ts';

@@ -104,7 +104,7 @@ async function runSeeds(all: readonly (number | string)[], processes: number) {
     lines.reduce((sum, [, count, counted]) => sum + (counted === name ? Number(count) : 0), 0);
 }
 
-describe('the simulation of the whole product', { timeout: often(600_000, 3_600_000) }, () => {
+describe('the simulation of the whole product', { timeout: often(900_000, 3_600_000) }, () => {
   it('has default seeds that draw every workload, fault and kind of cluster', () => {
     const missing = missingFeatures(DEFAULT_SEEDS);
     const chosen = missing.length === 0 ? CHOSEN_SEEDS : chooseSeeds(PINNED_SEEDS, CHOSEN_SEEDS);

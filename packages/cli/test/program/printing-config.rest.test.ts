@@ -65,7 +65,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-describe.skipIf(process.platform === 'win32')('a config module that prints', { timeout: 60_000 }, () => {
+describe.skipIf(process.platform === 'win32')('a config module that prints', () => {
   it('does not spoil JSON, and its output goes to standard error', () => {
     const { status, stdout, stderr } = run(['verify', SAMPLE, '--json']);
     expect([status, JSON.parse(stdout).index]).toEqual([0, 912]);

@@ -61,7 +61,7 @@ const loops: Record<string, (process: Process, signal: AbortSignal) => Promise<R
   },
 };
 
-it('no long-lived loop, signal or watcher grows', { timeout: 120_000 }, async () => {
+it('no long-lived loop, signal or watcher grows', async () => {
   const { harness, sim } = threeProcesses();
   const { signal } = new AbortController();
   const rounds = await sim.complete(

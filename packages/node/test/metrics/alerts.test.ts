@@ -365,10 +365,7 @@ function promtoolTest() {
   return { rule_files: [RULES], tests: [{ interval: '1m', input_series: input, promql_expr_test: checks }] };
 }
 
-it('each alert fires for its cluster only, through restarts and leader changes', {
-  ...needs('promtool'),
-  timeout: 60_000,
-}, () => {
+it('each alert fires for its cluster only, through restarts and leader changes', needs('promtool'), () => {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-alerts-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'test.yml');

@@ -430,7 +430,7 @@ describe('conditional HTTP writes in a real group', () => {
     const [first, ...others] = await Promise.all(nodes.map(read));
     expect(first?.count).toBe(30);
     expect(others).toEqual([first, first]);
-  }, 30_000);
+  });
 
   it('replace a value that fills a whole command, and repeat their answer to a resent request', async () => {
     const node = await start();

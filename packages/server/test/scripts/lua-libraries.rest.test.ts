@@ -126,33 +126,29 @@ async function compare(
 }
 
 // On other processors, redis-server converts numbers that are out of range differently.
-describe.runIf(process.arch === 'x64')(
-  'Lua agrees with redis-server',
-  { ...needs('redisServer'), timeout: often(30_000, 300_000) },
-  () => {
-    it('both have the same functions, and each has a generator', async () => {
-      const generated = Object.keys(FUNCTIONS);
-      expect((await evalStrings(port, LIST_FUNCTIONS)).sort()).toEqual(
-        [...generated, ...NEWER_FUNCTIONS].sort(),
-      );
-      expect(await evalStrings(portOf(redis), LIST_FUNCTIONS)).toEqual(expect.arrayContaining(generated));
-    });
+describe.runIf(process.arch === 'x64')('Lua agrees with redis-server', needs('redisServer'), () => {
+  it('both have the same functions, and each has a generator', async () => {
+    const generated = Object.keys(FUNCTIONS);
+    expect((await evalStrings(port, LIST_FUNCTIONS)).sort()).toEqual(
+      [...generated, ...NEWER_FUNCTIONS].sort(),
+    );
+    expect(await evalStrings(portOf(redis), LIST_FUNCTIONS)).toEqual(expect.arrayContaining(generated));
+  });
 
-    const functions = Object.entries(FUNCTIONS).map(([name, generator]) => [name, generator(name)] as const);
-    it.for([...functions, ...Object.entries(OPERATORS)])('%s', async ([name, code]) => {
-      for (let round = 0; round < ROUNDS * (INTRICATE.test(name) ? 10 : 1); round++) {
-        const calls = await sample(code, name, round);
-        const tries = calls.map((call) => `try(function() return all(${call}) end)`);
-        const script = `${HARNESS}\nreturn {${tries.join(',\n')}}`;
-        await compare(calls, (at) => evalStrings(at, script), APPROXIMATE.test(name) ? isClose : undefined);
-      }
-    });
+  const functions = Object.entries(FUNCTIONS).map(([name, generator]) => [name, generator(name)] as const);
+  it.for([...functions, ...Object.entries(OPERATORS)])('%s', async ([name, code]) => {
+    for (let round = 0; round < ROUNDS * (INTRICATE.test(name) ? 10 : 1); round++) {
+      const calls = await sample(code, name, round);
+      const tries = calls.map((call) => `try(function() return all(${call}) end)`);
+      const script = `${HARNESS}\nreturn {${tries.join(',\n')}}`;
+      await compare(calls, (at) => evalStrings(at, script), APPROXIMATE.test(name) ? isClose : undefined);
+    }
+  });
 
-    it.for([2, 3])('replies and errors in RESP%i', async (protocol) => {
-      for (let round = 0; round < ROUNDS; round++) {
-        const scripts = await sample(WHOLE_SCRIPTS, `RESP${protocol}`, round);
-        await compare(scripts, (at) => evaluate(at, scripts, protocol));
-      }
-    });
-  },
-);
+  it.for([2, 3])('replies and errors in RESP%i', async (protocol) => {
+    for (let round = 0; round < ROUNDS; round++) {
+      const scripts = await sample(WHOLE_SCRIPTS, `RESP${protocol}`, round);
+      await compare(scripts, (at) => evaluate(at, scripts, protocol));
+    }
+  });
+});

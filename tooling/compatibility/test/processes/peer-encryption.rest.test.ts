@@ -71,7 +71,7 @@ async function startPair(cluster: Cluster, blocksTls: boolean) {
   };
 }
 
-describe('a link with a node of 0.8.0', { timeout: 120_000 }, () => {
+describe('a link with a node of 0.8.0', () => {
   it.each([
     ['dialler', 'acceptor'],
     ['acceptor', 'dialler'],
@@ -86,7 +86,7 @@ describe('a link with a node of 0.8.0', { timeout: 120_000 }, () => {
   });
 });
 
-describe('nodes behind a proxy that reads WebSockets', { timeout: 120_000 }, () => {
+describe('nodes behind a proxy that reads WebSockets', () => {
   it('refuse each other after the upgrade, and name the flag', async () => {
     await using cluster = await Cluster.plan({ nodes: 2, joining: true });
     const pair = await startPair(cluster, true);

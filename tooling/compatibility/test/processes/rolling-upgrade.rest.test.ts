@@ -12,4 +12,4 @@ it(`a group upgrades from ${LAST_RELEASE.version} under load, with locks held, j
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const options = { clients: 1, rollbacks: 0, lastEnd: THOROUGH ? 'crash' : 'close' } as const;
   await expect(upgradeUnderLoad(LAST_RELEASE, scratch, options)).resolves.toMatch(/^[1-9]\d* writes/);
-}, 240_000);
+});

@@ -13,4 +13,4 @@ it('0.8.0 and this release start with the variables that confirm an unsafe start
     expect(await node.status()).toMatchObject({ role: 'leader' });
     await node.stop();
   }
-}, 120_000);
+});

@@ -74,7 +74,6 @@ const CASES: readonly Case[] = [
 
 it.each(THOROUGH ? CASES : CASES.slice(0, 2))(
   'a group that 0.8.0 has created with $name opens, and its nodes catch up across releases',
-  { timeout: 120_000 },
   async ({ program, plugins = '{}', flags = [], strategy }) => {
     // The leader keeps so little of the log in memory that a restarted node needs a strategy.
     await using cluster = await Cluster.plan({

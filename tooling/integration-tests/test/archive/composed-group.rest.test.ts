@@ -22,7 +22,6 @@ import { wiki } from './wiki.config.ts';
 
 const CONFIG = join(import.meta.dirname, 'wiki.config.ts');
 const WAIT_MS = 30_000;
-vi.setConfig({ testTimeout: 4 * WAIT_MS });
 
 let home: string;
 let archive: string;

@@ -5,9 +5,7 @@ import { runArchive } from '../../src/archive/run.ts';
 
 const SEEDS = seeds([1, 2, 3], 300);
 
-describe('concurrent uploads to an archive, with pauses, crashes and late requests', {
-  timeout: 300_000,
-}, () => {
+describe('concurrent uploads to an archive, with pauses, crashes and late requests', () => {
   it.each(SEEDS)('never lose a backup that was reported as done: seed %i', async (seed) => {
     const { problems, uploads, deletedGenerations } = await runArchive(seed);
     expect(problems).toEqual([]);
@@ -15,9 +13,7 @@ describe('concurrent uploads to an archive, with pauses, crashes and late reques
   });
 });
 
-describe('ten days of backups, with store faults, leader changes, wrong clocks and a second writer', {
-  timeout: 300_000,
-}, () => {
+describe('ten days of backups, with store faults, leader changes, wrong clocks and a second writer', () => {
   it.each(seeds([30, ...(THOROUGH ? [446017045, 705884746] : [])], 60))(
     'offer only true states, and keep what retention promises: seed %i',
     async (seed) => {

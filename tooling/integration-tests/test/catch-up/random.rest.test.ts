@@ -19,7 +19,7 @@ describe('acknowledged writes survive random faults while nodes catch up', () =>
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const size = seed % 3 === 0 ? 5 : 3;
     const storage = seed % 2 === 0 ? 'wal' : 'memory';
-    it(`seed ${seed}: ${size} nodes, ${storage}`, { timeout: 20_000 }, async () => {
+    it(`seed ${seed}: ${size} nodes, ${storage}`, async () => {
       const { sessions, clients } = await randomRun(seed, size, storage, { windowBytes });
       expect(clients.acknowledged.size).toBeGreaterThan(50);
       // No sync session failed, because the session deadline is longer than any fault.
@@ -38,7 +38,6 @@ describe('acknowledged writes survive random faults while nodes catch up', () =>
 
 it.runIf(THOROUGH).each(['wal', 'memory'] as const)(
   'a seed gives the same run each time, including its sessions (%s)',
-  { timeout: 40_000 },
   async (storage) => {
     const first = await randomRun(2009, 3, storage, { windowBytes });
     const again = await randomRun(2009, 3, storage, { windowBytes });

@@ -21,17 +21,13 @@ describe('responses', () => {
     await cluster.expectEqual(count);
   });
 
-  it.each(oneIn(2, [100, 1_000]))(
-    'with at most one item: %i items',
-    async (count) => {
-      const cluster = await compactedCluster(singleWrites(items(count, 0, LONG_VALUE_BYTES)), {
-        batchBytes: batchBytesFor(1),
-      });
-      const reader = await cluster.addReader('r1');
-      await cluster.untilEqual(reader, 2_000 + 10 * count);
-      expectInstalled(cluster, reader);
-      await cluster.expectEqual(count);
-    },
-    60_000,
-  );
+  it.each(oneIn(2, [100, 1_000]))('with at most one item: %i items', async (count) => {
+    const cluster = await compactedCluster(singleWrites(items(count, 0, LONG_VALUE_BYTES)), {
+      batchBytes: batchBytesFor(1),
+    });
+    const reader = await cluster.addReader('r1');
+    await cluster.untilEqual(reader, 2_000 + 10 * count);
+    expectInstalled(cluster, reader);
+    await cluster.expectEqual(count);
+  });
 });

@@ -27,21 +27,17 @@ describe.each(Object.keys(WRITE_MODES) as (keyof typeof WRITE_MODES)[])(
           THOROUGH ||
           count <= (mode === 'one bulk command' ? MAX_DEFAULT_RUN_ITEMS : MAX_DEFAULT_RUN_ITEMS / 10),
       ),
-    )(
-      '%i items, about %i per response: a late reader is online and equal in time',
-      async (count, batch) => {
-        const cluster = await compactedCluster(WRITE_MODES[mode](items(count)), {
-          batchBytes: batchBytesFor(batch),
-        });
-        const began = cluster.sim.now;
-        const reader = await cluster.addReader('r1');
-        await cluster.sim.complete(reader.group.when.online({ timeoutMs: 60_000 }));
-        expect(cluster.sim.now - began).toBeLessThanOrEqual(5_000);
-        await cluster.untilEqual(reader, 2_000 + 10 * count - (cluster.sim.now - began));
-        expectInstalled(cluster, reader);
-        await cluster.expectEqual(count);
-      },
-      300_000,
-    );
+    )('%i items, about %i per response: a late reader is online and equal in time', async (count, batch) => {
+      const cluster = await compactedCluster(WRITE_MODES[mode](items(count)), {
+        batchBytes: batchBytesFor(batch),
+      });
+      const began = cluster.sim.now;
+      const reader = await cluster.addReader('r1');
+      await cluster.sim.complete(reader.group.when.online({ timeoutMs: 60_000 }));
+      expect(cluster.sim.now - began).toBeLessThanOrEqual(5_000);
+      await cluster.untilEqual(reader, 2_000 + 10 * count - (cluster.sim.now - began));
+      expectInstalled(cluster, reader);
+      await cluster.expectEqual(count);
+    });
   },
 );

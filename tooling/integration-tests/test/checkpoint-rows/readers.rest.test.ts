@@ -71,25 +71,21 @@ describe('a reader that installs a checkpoint', () => {
     await expectWhole(cluster, [late], 200);
   });
 
-  it.runIf(THOROUGH)(
-    'with values of several MiB, which are larger than any chunk',
-    async () => {
-      const random = new SimRandom('large values');
-      const large = Array.from({ length: 2 }, (_, i): [string, string] => [
-        `large ${i}`,
-        Buffer.from(random.bytes(3 * MIB + i)).toString('latin1'),
-      ]);
-      const cluster = await compactedCluster(singleWrites([...large, ...items(100)]));
-      expect(cluster.member('n1').group.checkpoints.list().at(-1)?.bytes).toBeGreaterThan(6 * MIB);
-      const reader = await cluster.addReader('r1');
-      await expectWhole(cluster, [reader], 102);
-      for (const [key, value] of large) {
-        const { result } = await cluster.sim.complete(reader.group.query({ op: 'get', key }, 'weak'));
-        expect(result.kind === 'value' && result.value === value, key).toBe(true);
-      }
-    },
-    60_000,
-  );
+  it.runIf(THOROUGH)('with values of several MiB, which are larger than any chunk', async () => {
+    const random = new SimRandom('large values');
+    const large = Array.from({ length: 2 }, (_, i): [string, string] => [
+      `large ${i}`,
+      Buffer.from(random.bytes(3 * MIB + i)).toString('latin1'),
+    ]);
+    const cluster = await compactedCluster(singleWrites([...large, ...items(100)]));
+    expect(cluster.member('n1').group.checkpoints.list().at(-1)?.bytes).toBeGreaterThan(6 * MIB);
+    const reader = await cluster.addReader('r1');
+    await expectWhole(cluster, [reader], 102);
+    for (const [key, value] of large) {
+      const { result } = await cluster.sim.complete(reader.group.query({ op: 'get', key }, 'weak'));
+      expect(result.kind === 'value' && result.value === value, key).toBe(true);
+    }
+  });
 
   it('loses its disk midway, and starts over', async () => {
     const cluster = await compactedCluster(bulkWrite(items(5_000)), SMALL_REPLIES, HIGH_LATENCY);

@@ -115,7 +115,7 @@ describe('roots', () => {
     // Build the same cluster again, but write no entry after the checkpoint marker entry.
     const quiet = await snapshottedCluster();
     expect(await quiet.cluster.sim.complete(quiet.taken, 60_000)).toEqual({ marker, root });
-  }, 60_000);
+  });
 
   it('are the same after an install and after a replay, as is all later state', async () => {
     const strategies = { install: [snapshotSync(), logReplay()], replay: [logReplay(), snapshotSync()] };

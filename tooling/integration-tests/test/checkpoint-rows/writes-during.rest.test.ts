@@ -24,29 +24,25 @@ describe.each(Object.keys(WRITE_MODES) as (keyof typeof WRITE_MODES)[])('concurr
       ([before, , batch]) =>
         THOROUGH || before <= MAX_DEFAULT_RUN_ITEMS || (mode === 'one bulk command' && batch === 1_000),
     ),
-  )(
-    '%i items and %i more, about %i per response: all reach all nodes',
-    async (before, during, batch) => {
-      const cluster = await compactedCluster(
-        WRITE_MODES[mode](items(before)),
-        { batchBytes: batchBytesFor(batch), busyBytesPerSecond: 0 },
-        HIGH_LATENCY,
-      );
-      const reader = await cluster.addReader('r1');
-      await untilFetching(cluster, reader);
-      // The first write is committed before the read-only node has installed anything.
-      const all = WRITE_MODES[mode](items(during, before));
-      const first = cluster.member('n1').group.execute(all[0] as never);
-      await cluster.sim.complete(Promise.race([first, reader.group.when.online()]));
-      expect(reader.group.status(), cluster.describe()).toMatchObject({
-        role: 'follower',
-        log: { first: 1 },
-      });
-      await cluster.writeEach(all.slice(1));
-      await cluster.untilEqual(reader, 2_000 + 10 * (before + during));
-      expectInstalled(cluster, reader);
-      await cluster.expectEqual(before + during);
-    },
-    300_000,
-  );
+  )('%i items and %i more, about %i per response: all reach all nodes', async (before, during, batch) => {
+    const cluster = await compactedCluster(
+      WRITE_MODES[mode](items(before)),
+      { batchBytes: batchBytesFor(batch), busyBytesPerSecond: 0 },
+      HIGH_LATENCY,
+    );
+    const reader = await cluster.addReader('r1');
+    await untilFetching(cluster, reader);
+    // The first write is committed before the read-only node has installed anything.
+    const all = WRITE_MODES[mode](items(during, before));
+    const first = cluster.member('n1').group.execute(all[0] as never);
+    await cluster.sim.complete(Promise.race([first, reader.group.when.online()]));
+    expect(reader.group.status(), cluster.describe()).toMatchObject({
+      role: 'follower',
+      log: { first: 1 },
+    });
+    await cluster.writeEach(all.slice(1));
+    await cluster.untilEqual(reader, 2_000 + 10 * (before + during));
+    expectInstalled(cluster, reader);
+    await cluster.expectEqual(before + during);
+  });
 });

@@ -5,7 +5,7 @@ import { upgradeValues } from '../../src/activation/values-scenario.ts';
 
 const SEEDS = seeds([1, 2, 3], 30);
 
-describe('the activation', { timeout: 300_000 }, () => {
+describe('the activation', () => {
   const [[upgradeName, upgrade], ...others] = Object.entries(SCENARIOS) as [
     [string, (typeof SCENARIOS)[keyof typeof SCENARIOS]],
     ...[string, (typeof SCENARIOS)[keyof typeof SCENARIOS]][],

@@ -7,11 +7,7 @@ describe.each(MACHINE_NAMES)('with %s', (machine) => {
   const isRun = (name: string) =>
     THOROUGH || machine === 'the keyspace' || !name.startsWith('a state that fills');
 
-  it.each(Object.entries(SCENARIOS).filter(([name]) => isRun(name)))(
-    '%s',
-    { timeout: 60_000 },
-    async (_, scenario) => {
-      for (let seed = 1; seed <= often(1, 5); seed++) await scenario(seed, machine);
-    },
-  );
+  it.each(Object.entries(SCENARIOS).filter(([name]) => isRun(name)))('%s', async (_, scenario) => {
+    for (let seed = 1; seed <= often(1, 5); seed++) await scenario(seed, machine);
+  });
 });

@@ -4,7 +4,7 @@ import { run, SCENARIOS, type ScenarioName } from '../../src/deploys/scenarios.t
 
 const SEEDS = seeds([1], 12);
 
-describe('deploys', { timeout: 120_000 }, () => {
+describe('deploys', () => {
   it.each(Object.keys(SCENARIOS) as ScenarioName[])('%s', async (name) => {
     for (const seed of SEEDS) await expect(run(name, seed), `seed ${seed}`).resolves.toBeUndefined();
   });

@@ -8,7 +8,7 @@ const SEEDS = seeds([1, 2], 40);
 describe.each([
   ['with backups in the archive', SCENARIOS],
   ['with checkpoints outside the data directory', CHECKPOINT_SCENARIOS],
-])('%s', { timeout: 120_000 }, (_, scenarios) => {
+])('%s', (_, scenarios) => {
   it.each(Object.entries(scenarios))('%s', async (_, scenario) => {
     for (const seed of SEEDS) await expect(scenario(seed), `seed ${seed}`).resolves.toBeUndefined();
   });

@@ -330,7 +330,7 @@ describe('leadership', () => {
     const { term } = leader.group.status();
     await cluster.sim.runFor(600_000);
     expect(leader.group.status()).toMatchObject({ term, role: 'leader' });
-  }, 60_000);
+  });
 
   it('H21: is not lost to a node that flaps each second for two minutes', async () => {
     const cluster = await counterCluster({ size: 3 }).ready();

@@ -65,7 +65,6 @@ describe('read-only nodes', () => {
         expect(machine.entries).toEqual(leader.machine.entries);
       }
     },
-    60_000,
   );
 
   it('are forgotten after a long absence, and can rejoin with an empty disk', async () => {

@@ -4,7 +4,7 @@ import { SCENARIOS } from '../../src/replacements/scenarios.ts';
 
 const SEEDS = seeds([1, 2, 3], 20);
 
-describe('replacements', { timeout: 300_000 }, () => {
+describe('replacements', () => {
   it.each(Object.entries(SCENARIOS))('%s', async (_, scenario) => {
     for (const seed of SEEDS) await expect(scenario(seed), `seed ${seed}`).resolves.toBeUndefined();
   });

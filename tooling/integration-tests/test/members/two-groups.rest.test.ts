@@ -4,7 +4,7 @@ import { SCENARIOS } from '../../src/two-groups/scenarios.ts';
 
 const SEEDS = seeds([1, 2], 20);
 
-describe('with two groups on each node', { timeout: 120_000 }, () => {
+describe('with two groups on each node', () => {
   it.each(Object.entries(SCENARIOS))('%s', async (_, scenario) => {
     for (const seed of SEEDS) await expect(scenario(seed), `seed ${seed}`).resolves.toBeUndefined();
   });

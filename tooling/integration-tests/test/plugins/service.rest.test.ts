@@ -23,7 +23,7 @@ type Factory = StateMachineFactory<MachineCommand, MachineQuery, unknown>;
 const KEYS = ['a', 'b', 'c', 'd'];
 const seeds = THOROUGH ? 5 : 1;
 
-it('a composed node runs a service', { timeout: 30_000 }, async () => {
+it('a composed node runs a service', async () => {
   const platform = nodePlatform({ logger: silentLogger });
   const transport = await wsTransport({ ...platform, listen: '127.0.0.1:0' });
   const store = memoryStore({ ...platform, node: toPeerId('n1') });

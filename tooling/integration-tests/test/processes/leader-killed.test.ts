@@ -6,9 +6,7 @@ import { Load } from '../../processes/writers.ts';
 /** Writes must resume within this many milliseconds after the leader is killed. */
 const MAX_WRITE_OUTAGE_MS = 10_000;
 
-it('kill -9 of the leader under load: writes continue, and it returns to the same state', {
-  timeout: 60_000,
-}, async () => {
+it('kill -9 of the leader under load: writes continue, and it returns to the same state', async () => {
   await using cluster = await Cluster.start();
   await using load = new Load(cluster.nodes);
   await load.writes.acknowledgedSince(0, 500);

@@ -11,8 +11,6 @@ import { killAll, runToEnd } from '../../processes/program.ts';
 import { isRunning, StartFixture } from '../../processes/start-process.ts';
 import { treeHash } from '../../processes/tree-hash.ts';
 
-const LONG_TIMEOUT = { timeout: 60_000 };
-
 async function call(address: string, ...words: string[]) {
   const client = await RespClient.connect(address);
   try {
@@ -26,25 +24,19 @@ describe('smalti start', () => {
   // Unlike a node, `smalti start` does not exit when its IPC channel to this process closes.
   afterAll(killAll);
 
-  it.runIf(THOROUGH)(
-    'continues without a node that was removed, and reports that',
-    LONG_TIMEOUT,
-    async () => {
-      await using place = await StartFixture.create();
-      const start = place.launch();
-      await place.ready(start);
-      const operator = ['--http', place.http(1), '--token-file', `${place.data}/admin.token`];
-      const removed = await runToEnd(['remove', 'n3', ...operator], { log: `${place.directory}/remove.log` });
-      expect(removed).toMatchObject({ code: 0, output: expect.stringMatching(/^n3: removed\n/) });
-      await until('start says so', () =>
-        start.output.includes('n3 was removed from the group and has exited'),
-      );
-      expect(await call(place.resp(2), 'SET', 'a', '1')).toBe('OK');
-      expect((await place.interrupt(start)).code).toBe(0);
-    },
-  );
+  it.runIf(THOROUGH)('continues without a node that was removed, and reports that', async () => {
+    await using place = await StartFixture.create();
+    const start = place.launch();
+    await place.ready(start);
+    const operator = ['--http', place.http(1), '--token-file', `${place.data}/admin.token`];
+    const removed = await runToEnd(['remove', 'n3', ...operator], { log: `${place.directory}/remove.log` });
+    expect(removed).toMatchObject({ code: 0, output: expect.stringMatching(/^n3: removed\n/) });
+    await until('start says so', () => start.output.includes('n3 was removed from the group and has exited'));
+    expect(await call(place.resp(2), 'SET', 'a', '1')).toBe('OK');
+    expect((await place.interrupt(start)).code).toBe(0);
+  });
 
-  it('prints ready, stops on Ctrl-C, and resumes with its data', LONG_TIMEOUT, async () => {
+  it('prints ready, stops on Ctrl-C, and resumes with its data', async () => {
     await using place = await StartFixture.create();
     const first = place.launch();
     const ready = await place.ready(first);
@@ -79,7 +71,7 @@ describe('smalti start', () => {
     expect((await place.interrupt(fresh)).code).toBe(0);
   });
 
-  it('changes nothing when a port is in use', LONG_TIMEOUT, async () => {
+  it('changes nothing when a port is in use', async () => {
     await using place = await StartFixture.create();
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(place.basePort + 2_002, '127.0.0.1', resolve));
@@ -94,7 +86,7 @@ describe('smalti start', () => {
     await new Promise<void>((resolve) => server.close(() => resolve()));
   });
 
-  it('refuses a second start on the same directory, which disturbs nothing', LONG_TIMEOUT, async () => {
+  it('refuses a second start on the same directory, which disturbs nothing', async () => {
     await using place = await StartFixture.create(1);
     const first = place.launch(['--nodes', '1']);
     await place.ready(first);
@@ -112,7 +104,7 @@ describe('smalti start', () => {
     expect(await call(place.resp(1), 'PING')).toBe('PONG');
   });
 
-  it.runIf(THOROUGH)('leaves no child when it is killed itself', LONG_TIMEOUT, async () => {
+  it.runIf(THOROUGH)('leaves no child when it is killed itself', async () => {
     await using place = await StartFixture.create();
     const program = place.launch();
     await place.ready(program);
@@ -127,7 +119,7 @@ describe('smalti start', () => {
     expect(await call(place.resp(3), 'GET', 'kept')).toBe('yes');
   });
 
-  it.runIf(THOROUGH)('recovers after everything was killed during bootstrap', LONG_TIMEOUT, async () => {
+  it.runIf(THOROUGH)('recovers after everything was killed during bootstrap', async () => {
     const moments = [150, 500, 900, 1_400];
     await Promise.all(
       moments.map(async (moment) => {

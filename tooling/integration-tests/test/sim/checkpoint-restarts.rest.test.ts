@@ -215,7 +215,7 @@ describe.each(['memory', 'wal', 'disk'] as const)('a node that crashes while it 
     // A crash before the checkpoint is marked as agreed changes nothing. If the crash comes after that point,
     // the node restores the state by itself when it restarts.
     expect(found).toEqual(new Set(['log from 1, 0 words', 'log from 106, 5 words']));
-  }, 60_000);
+  });
 });
 
 describe('a node whose checkpoint is damaged', () => {

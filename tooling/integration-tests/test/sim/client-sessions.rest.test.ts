@@ -60,48 +60,40 @@ function killLeaders(cluster: CounterCluster, spared: string): () => number {
 }
 
 describe('H7: commands are applied exactly once', () => {
-  it.each(oneIn(3, [1, 2, 3]))(
-    'one after the other, while leaders fail (seed %i)',
-    { timeout: 60_000 },
-    async (seed) => {
-      const { cluster, follower } = await setUp(seed);
-      const { sim } = cluster;
-      const stop = killLeaders(cluster, follower.id);
-      const handle = follower.group.handle();
-      const results: number[] = [];
-      const over = (async () => {
-        for (let n = 0; n < 1000; n++) {
-          results.push((await handle.execute(1, { timeoutMs: 60_000 })).result);
-          await new Promise<void>((resolve) => sim.schedule(10, 'pause', resolve));
-        }
-      })();
-      await sim.complete(over, 600_000);
-      expect(stop()).toBeGreaterThan(5);
-      expect(results).toEqual(Array.from({ length: 1000 }, (_, i) => i + 1));
-      cluster.heal();
-      await cluster.converge();
-      expect(cluster.running.every(({ machine }) => machine.value === 1000)).toBe(true);
-    },
-  );
-
-  it.each(oneIn(3, [1, 2, 3]))(
-    'all at once, while leaders fail (seed %i)',
-    { timeout: 60_000 },
-    async (seed) => {
-      const { cluster, follower } = await setUp(seed);
-      const { sim } = cluster;
-      const stop = killLeaders(cluster, follower.id);
-      const handle = follower.group.handle();
-      const calls: Promise<{ readonly result: number }>[] = [];
+  it.each(oneIn(3, [1, 2, 3]))('one after the other, while leaders fail (seed %i)', async (seed) => {
+    const { cluster, follower } = await setUp(seed);
+    const { sim } = cluster;
+    const stop = killLeaders(cluster, follower.id);
+    const handle = follower.group.handle();
+    const results: number[] = [];
+    const over = (async () => {
       for (let n = 0; n < 1000; n++) {
-        calls.push(handle.execute(1, { timeoutMs: 60_000 }));
-        if (n % 20 === 0) await sim.runFor(200);
+        results.push((await handle.execute(1, { timeoutMs: 60_000 })).result);
+        await new Promise<void>((resolve) => sim.schedule(10, 'pause', resolve));
       }
-      const results = await sim.complete(Promise.all(calls), 600_000);
-      expect(stop()).toBeGreaterThan(3);
-      expect(results.map(({ result }) => result)).toEqual(Array.from({ length: 1000 }, (_, i) => i + 1));
-    },
-  );
+    })();
+    await sim.complete(over, 600_000);
+    expect(stop()).toBeGreaterThan(5);
+    expect(results).toEqual(Array.from({ length: 1000 }, (_, i) => i + 1));
+    cluster.heal();
+    await cluster.converge();
+    expect(cluster.running.every(({ machine }) => machine.value === 1000)).toBe(true);
+  });
+
+  it.each(oneIn(3, [1, 2, 3]))('all at once, while leaders fail (seed %i)', async (seed) => {
+    const { cluster, follower } = await setUp(seed);
+    const { sim } = cluster;
+    const stop = killLeaders(cluster, follower.id);
+    const handle = follower.group.handle();
+    const calls: Promise<{ readonly result: number }>[] = [];
+    for (let n = 0; n < 1000; n++) {
+      calls.push(handle.execute(1, { timeoutMs: 60_000 }));
+      if (n % 20 === 0) await sim.runFor(200);
+    }
+    const results = await sim.complete(Promise.all(calls), 600_000);
+    expect(stop()).toBeGreaterThan(3);
+    expect(results.map(({ result }) => result)).toEqual(Array.from({ length: 1000 }, (_, i) => i + 1));
+  });
 
   it('a command that waits on an isolated leader is applied only by the next leader', async () => {
     const { cluster, leader } = await setUp();

@@ -4,7 +4,7 @@ import { runBank } from '../../src/defined-machine/run.ts';
 
 const SEEDS = seeds([1], 30);
 
-describe('a defined machine under crashes and a rolling upgrade', { timeout: 120_000 }, () => {
+describe('a defined machine under crashes and a rolling upgrade', () => {
   it.each(SEEDS)('returns the results of its model on every replica: seed %i', async (seed) => {
     const seen = await runBank(seed);
     const expected = [

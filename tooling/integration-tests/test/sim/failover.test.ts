@@ -54,7 +54,6 @@ describe('the leader is killed under load', () => {
       expect(outages.length).toBeGreaterThan(0.7 * SEEDS);
       expect(Math.max(...outages)).toBeGreaterThan(1000);
     },
-    300_000,
   );
 });
 

@@ -14,7 +14,7 @@ describe('under random faults, acknowledged writes survive and are applied once,
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const size = seed % 3 === 0 ? 5 : 3;
     const storage = seed % 2 === 0 ? 'wal' : 'memory';
-    it(`seed ${seed}: ${size} nodes, ${storage}`, { timeout: 20_000 }, async () => {
+    it(`seed ${seed}: ${size} nodes, ${storage}`, async () => {
       const { clients, sessions: watch } = await run(seed, size, storage);
       acknowledged += clients.acknowledged.size;
       reads += clients.reads;
@@ -34,15 +34,11 @@ describe.runIf(THOROUGH)('the run of a seed', () => {
   it.each([
     ['wal', 3],
     ['memory', 5],
-  ] as const)(
-    'is the same each time, to the last event (%s, %i nodes)',
-    { timeout: 40_000 },
-    async (storage, size) => {
-      const first = await run(7, size, storage);
-      const again = await run(7, size, storage);
-      expect(again.digest).toBe(first.digest);
-      expect([...again.clients.acknowledged]).toEqual([...first.clients.acknowledged]);
-      expect((await run(8, size, storage)).digest).not.toBe(first.digest);
-    },
-  );
+  ] as const)('is the same each time, to the last event (%s, %i nodes)', async (storage, size) => {
+    const first = await run(7, size, storage);
+    const again = await run(7, size, storage);
+    expect(again.digest).toBe(first.digest);
+    expect([...again.clients.acknowledged]).toEqual([...first.clients.acknowledged]);
+    expect((await run(8, size, storage)).digest).not.toBe(first.digest);
+  });
 });

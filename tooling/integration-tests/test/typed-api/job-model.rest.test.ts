@@ -25,9 +25,7 @@ describe('the state machine', () => {
     );
   });
 
-  it('enqueues each occurrence of a schedule once, whatever the order of the commands', {
-    timeout: 300_000,
-  }, () => {
+  it('enqueues each occurrence of a schedule once, whatever the order of the commands', () => {
     runSeeds(SEEDS, (seed) => expect(runSchedules(seed)).toBeGreaterThan(5));
   });
 
