@@ -65,7 +65,7 @@ export function autoSync(
   const combined: StateSync<Machine, ChildMessage> = {
     descriptor: {
       name: '@smalti/auto-sync',
-      version: '0.9.0-dev',
+      version: '0.10.0-dev',
       contract: 'state-sync',
       contractVersion: 1,
     },

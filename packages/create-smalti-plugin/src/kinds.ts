@@ -95,7 +95,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
 export const kinds = Object.keys(KINDS) as readonly PluginKind[];
 
 /** The version of `@smalti/core` beside this package. `pnpm release:copy-versions` updates it. */
-const CORE_VERSION = '0.1.7';
+const CORE_VERSION = '0.1.8';
 
 /**
  * Returns the range of `@smalti/core` that a new plugin accepts. It includes every later release that

@@ -27,7 +27,7 @@ export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMac
   return {
     descriptor: {
       name: '@smalti/log-replay',
-      version: '0.9.0-dev',
+      version: '0.10.0-dev',
       contract: 'state-sync',
       contractVersion: 1,
     },

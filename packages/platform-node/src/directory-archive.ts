@@ -57,7 +57,7 @@ export function directoryArchive(
 class DirectoryArchive implements CheckpointArchive {
   readonly descriptor = {
     name: '@smalti/platform-node',
-    version: '0.9.0-dev',
+    version: '0.10.0-dev',
     contract: 'checkpoint-archive',
     contractVersion: 1,
   } as const;

@@ -47,7 +47,7 @@ export function dnsDiscovery(target: string): Discovery {
   return {
     descriptor: {
       name: '@smalti/platform-node',
-      version: '0.9.0-dev',
+      version: '0.10.0-dev',
       contract: 'discovery',
       contractVersion: 1,
     },

@@ -37,7 +37,7 @@ function createStrategy(
   return {
     descriptor: {
       name: '@smalti/snapshot-sync',
-      version: '0.9.0-dev',
+      version: '0.10.0-dev',
       contract: 'state-sync',
       contractVersion: 1,
     },

@@ -29,7 +29,7 @@ import { markTree } from './tree-marker.ts';
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-chunks',
-  version: '0.9.0-dev',
+  version: '0.10.0-dev',
   contract: 'snapshot-store',
   contractVersion: 1,
 });

@@ -5,7 +5,7 @@ export class MemoryArchive implements CheckpointArchive {
   /** Names the plugin, its version, and the version of the contract that it implements. */
   readonly descriptor = {
     name: '@smalti/storage-memory',
-    version: '0.9.0-dev' as string,
+    version: '0.10.0-dev' as string,
     contract: 'checkpoint-archive',
     contractVersion: 1,
   } as const;

@@ -45,7 +45,7 @@ export interface MemorySnapshotStoreOptions {
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-memory',
-  version: '0.9.0-dev',
+  version: '0.10.0-dev',
   contract: 'snapshot-store',
   contractVersion: 1,
 });

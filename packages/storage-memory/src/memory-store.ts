@@ -36,7 +36,7 @@ export interface MemoryStoreOptions {
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-memory',
-  version: '0.9.0-dev',
+  version: '0.10.0-dev',
   contract: 'log-store',
   contractVersion: 1,
 });

@@ -37,7 +37,7 @@ export async function openS3Archive(options: S3ArchiveOptions): Promise<Checkpoi
 class S3Archive implements CheckpointArchive {
   readonly descriptor = {
     name: '@smalti/storage-s3',
-    version: '0.9.0-dev',
+    version: '0.10.0-dev',
     contract: 'checkpoint-archive',
     contractVersion: 1,
   } as const;

@@ -21,7 +21,7 @@ export interface OpenSqlite {
   readonly random: Random;
 }
 
-const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.9.0-dev' } as const;
+const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.10.0-dev' } as const;
 
 /**
  * Opens a node's log store in an SQLite database and verifies all of it, or creates the database if it does

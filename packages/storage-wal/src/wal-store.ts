@@ -21,7 +21,7 @@ import { Journal } from './writing/journal.ts';
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-wal',
-  version: '0.9.0-dev',
+  version: '0.10.0-dev',
   contract: 'log-store',
   contractVersion: CONTRACTS['log-store'],
 });

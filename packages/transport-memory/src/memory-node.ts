@@ -22,7 +22,7 @@ const DIRECT_HANDSHAKE_MS = 50;
 export class MemoryNode implements Transport {
   readonly descriptor: PluginDescriptor = Object.freeze({
     name: '@smalti/transport-memory',
-    version: '0.9.0-dev',
+    version: '0.10.0-dev',
     contract: 'transport',
     contractVersion: 1,
   });

@@ -75,7 +75,7 @@ class LedgerSnapshot implements Snapshot {
 export class Ledger implements SnapshotStateMachine<Item, number, number> {
   readonly descriptor = {
     name: '@smalti/compliance',
-    version: '0.9.0-dev',
+    version: '0.10.0-dev',
     contract: 'state-machine',
     contractVersion: 1,
   } as const;

@@ -11,7 +11,7 @@ const voidCodec: Codec<void> = {
 /** Returns a state machine without state, for groups that only elect a leader. */
 export function noopMachine(): StateMachine<void, void, void> {
   return {
-    descriptor: { name: '@smalti/core', version: '0.1.7', contract: 'state-machine', contractVersion: 1 },
+    descriptor: { name: '@smalti/core', version: '0.1.8', contract: 'state-machine', contractVersion: 1 },
     signature: 'smalti/noop/1',
     commands: voidCodec,
     results: voidCodec,

@@ -111,7 +111,7 @@ type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
   readonly descriptor = Object.freeze({
     name: '@smalti/node-cluster',
-    version: '0.9.0-dev' as string,
+    version: '0.10.0-dev' as string,
     contract: 'state-machine',
     contractVersion: 1,
   } as const);
