@@ -88,7 +88,7 @@ export { hasHeadroom, prependHeader } from './codec/headroom.ts';
 export { brand } from './errors/brand.ts';
 export { unreachable, violated } from './errors/invariant.ts';
 export { messageOf } from './errors/smalti-error.ts';
-export { NEWEST_ACTIVATION } from './formats/activation.ts';
+export { BASE_ACTIVATION, NEWEST_ACTIVATION } from './formats/activation.ts';
 export {
   decodeConfiguration,
   encodeConfiguration,

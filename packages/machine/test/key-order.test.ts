@@ -1,15 +1,11 @@
 import { toHex } from '@smalti/core';
-import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
-import { CallFlag, encodeCall, withSortedInput } from '../src/formats/raw-call.ts';
-import { defineMachine, defineService, inputCodec, mapOf, valueCodec } from '../src/index.ts';
+import { defineMachine, defineService, mapOf, valueCodec } from '../src/index.ts';
 import { encodeTaskCall } from '../src/tasks/task-calls.ts';
-import { orderedInputCodec } from '../src/values/value-codec.ts';
 import { ServiceReplica } from './service-replica.ts';
 
 const VALUE = { z: 1, a: [{ y: 2, b: 3 }] };
 const OWN = JSON.stringify(VALUE);
-const SORTED = '{"a":[{"b":3,"y":2}],"z":1}';
 
 const service = defineService({
   name: 'test/order',
@@ -30,11 +26,8 @@ const service = defineService({
 
 const toJson = (values: unknown[]): string[] => values.map((each) => JSON.stringify(each));
 
-describe.each([
-  ['before the activation', 0, SORTED],
-  ['after the activation', NEWEST_ACTIVATION, OWN],
-])('a service %s', (_, activation, expected) => {
-  const start = () => Object.assign(new ServiceReplica(service, { maxCommandBytes: 1e5 }), { activation });
+describe('a service', () => {
+  const start = () => new ServiceReplica(service, { maxCommandBytes: 1e5 });
   const tasksOf = (replica: ServiceReplica) =>
     replica.ask(encodeTaskCall('@list', {})).settle()[0] as {
       key: string;
@@ -44,29 +37,25 @@ describe.each([
       input: unknown;
     }[];
 
-  it(`gives a command's handler ${expected}`, () => {
-    expect(start().round(service.command('show', VALUE))).toEqual([expected]);
+  it(`gives a command's handler ${OWN}`, () => {
+    expect(start().round(service.command('show', VALUE))).toEqual([OWN]);
   });
 
-  it(`stores and returns ${expected}`, () => {
+  it(`stores and returns ${OWN}`, () => {
     const replica = start();
-    expect(toJson(replica.round(service.command('store', undefined)))).toEqual([expected]);
-    expect(toJson(replica.ask(service.query('row', undefined)).settle())).toEqual([expected]);
+    expect(toJson(replica.round(service.command('store', undefined)))).toEqual([OWN]);
+    expect(toJson(replica.ask(service.query('row', undefined)).settle())).toEqual([OWN]);
   });
 
-  it(`stores ${expected} as the input of a task, of its failure hook and of a repetition`, () => {
+  it(`stores ${OWN} as the input of a task, of its failure hook and of a repetition`, () => {
     const replica = start();
     replica.round(service.command('plan', undefined), encodeTaskCall('@plan', 'show'));
     const { key, id, name, attempts } =
       tasksOf(replica).find((each) => each.key === 'task') ?? expect.unreachable();
     replica.round(encodeTaskCall('@done', { key, id, name, attempts }, { reason: 'a', message: 'a' }, null));
     const [hook, repetition, task] = tasksOf(replica).map(({ input }) => input);
-    expect(toJson([Reflect.get(hook as object, 'input'), repetition, task])).toEqual([
-      expected,
-      expected,
-      expected,
-    ]);
-    expect(Object.keys(hook as object)[0]).toBe(activation === 0 ? 'error' : 'key');
+    expect(toJson([Reflect.get(hook as object, 'input'), repetition, task])).toEqual([OWN, OWN, OWN]);
+    expect(Object.keys(hook as object)[0]).toBe('key');
   });
 
   it('keeps the order in a query, which is never stored', () => {
@@ -101,10 +90,4 @@ describe('a service before logWritesSince', () => {
   it('does not stop at a result that cannot be encoded', () => {
     expect(replica.round(machine.command('fail', undefined))).toEqual([new Map()]);
   });
-});
-
-it('sorts the input of an encoded call, and keeps its header', () => {
-  const encode = (input: Uint8Array) =>
-    encodeCall({ name: 'é'.repeat(100), input }, CallFlag.resent, 'ada', 300);
-  expect(withSortedInput(encode(orderedInputCodec.encode(VALUE)))).toEqual(encode(inputCodec.encode(VALUE)));
 });

@@ -28,7 +28,7 @@ export interface LinkOwner {
   /** Called when a link that this side dialled needs its bulk lane. */
   openBulk(link: WsLink): void;
   /** Called when a bond on the link is authenticated, with the bond's shared secret and protocol. */
-  proven(link: WsLink, channel: number, secret: Uint8Array, protocol: number): void;
+  proven(link: WsLink, channel: number, secret: Uint8Array): void;
   forgotten(link: WsLink, channel: number): void;
   /** Called when the link has closed. */
   ended(link: WsLink): void;
@@ -114,9 +114,9 @@ export class WsLink implements Link {
     return this.#controlSocket?.bytesRead ?? 0;
   }
 
-  proven(channel: number, secret: Uint8Array, protocol: number): void {
+  proven(channel: number, secret: Uint8Array): void {
     this.#isProven = true;
-    this.#owner.proven(this, channel, secret, protocol);
+    this.#owner.proven(this, channel, secret);
   }
 
   forgotten(channel: number): void {

@@ -9,18 +9,19 @@ import type { CheckpointReport } from './read-checkpoints.ts';
 import type { GroupReport } from './read-log.ts';
 
 /**
- * The highest machine version and checkpoint format that each release knows, oldest first. Logs still have
- * the format of the first. None of these releases knows an activation.
+ * The highest machine version, checkpoint format and activation that each release knows, oldest first. Logs
+ * still have the format of the first.
  */
 const RELEASES = [
-  { name: '0.1.0', machine: 1, checkpoints: 1 },
-  { name: '0.2.0', machine: 3, checkpoints: 1 },
-  { name: '0.3.0', machine: 4, checkpoints: 1 },
-  { name: '0.4.0', machine: 5, checkpoints: 1 },
-  { name: '0.5.0', machine: 6, checkpoints: 1 },
-  { name: '0.6.0', machine: 7, checkpoints: 2 },
-  { name: '0.7.0', machine: 7, checkpoints: 2 },
-  { name: '0.8.0', machine: 7, checkpoints: 2 },
+  { name: '0.1.0', machine: 1, checkpoints: 1, activation: 0 },
+  { name: '0.2.0', machine: 3, checkpoints: 1, activation: 0 },
+  { name: '0.3.0', machine: 4, checkpoints: 1, activation: 0 },
+  { name: '0.4.0', machine: 5, checkpoints: 1, activation: 0 },
+  { name: '0.5.0', machine: 6, checkpoints: 1, activation: 0 },
+  { name: '0.6.0', machine: 7, checkpoints: 2, activation: 0 },
+  { name: '0.7.0', machine: 7, checkpoints: 2, activation: 0 },
+  { name: '0.8.0', machine: 7, checkpoints: 2, activation: 0 },
+  { name: '0.9.0', machine: 7, checkpoints: 2, activation: 6 },
 ];
 
 /** Formats the report for display. The last line is the verdict. */
@@ -117,7 +118,7 @@ function describeReleases(
 ): string {
   const formats = `log 1, checkpoints ${checkpointFormat}${activation > 0 ? `, activation ${activation}` : ''}`;
   const tooOldForFormat = RELEASES.findLast(
-    (release) => activation > 0 || release.checkpoints < checkpointFormat,
+    (release) => release.activation < activation || release.checkpoints < checkpointFormat,
   );
   const since = tooOldForFormat === undefined ? '' : `, on a release after ${tooOldForFormat.name}`;
   const { signature: ours, version: newest } = new KvMachine();

@@ -2,7 +2,7 @@
  * Writes and checks the three kinds of line in a dump: the header, a row, and the end line with the counts.
  */
 import { type ClusterId, type GroupId, SmaltiError } from '@smalti/core';
-import { NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { BASE_ACTIVATION, NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { isOptionsObject } from '@smalti/core-internal';
 import { type JsonRow, type StoredRow, toJsonRow } from '@smalti/machine/internal/offline';
 import { cell } from '../terminal/format.ts';
@@ -54,7 +54,10 @@ const HEADER_FIELDS: Record<string, Field> = {
 };
 const FORMAT_2_HEADER_FIELDS: Record<string, Field> = {
   ...HEADER_FIELDS,
-  activation: [`${NEWEST_ACTIVATION}`, (value) => value === NEWEST_ACTIVATION],
+  activation: [
+    `an integer from ${BASE_ACTIVATION} to ${NEWEST_ACTIVATION}; a higher one needs a newer release`,
+    (value) => isCount(value) && Number(value) >= BASE_ACTIVATION && Number(value) <= NEWEST_ACTIVATION,
+  ],
 };
 const ROW_FIELDS: Record<string, Field> = { map: TEXT, key: TEXT, value: ['a JSON value', () => true] };
 const END_FIELDS: Record<string, Field> = {

@@ -1,12 +1,6 @@
 import { ByteReader, ByteWriter, DecodeError } from '@smalti/core';
-import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 
 const FORMAT_VERSION = 1;
-
-/** Returns true if the rules of {@link NEWEST_ACTIVATION} apply in this context. */
-export function isActivated({ activation = 0 }: { readonly activation?: number | undefined }): boolean {
-  return activation >= NEWEST_ACTIVATION;
-}
 
 /** Encodes the payload of an `activation` entry, which takes effect after that entry. */
 export function encodeActivation(activation: number): Uint8Array {

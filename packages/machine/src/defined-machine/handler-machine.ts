@@ -9,7 +9,7 @@ import {
   RejectCommand,
   type Snapshot,
 } from '@smalti/core';
-import { BEFORE_READ, DIAGNOSTICS, isActivated, ServiceReason } from '@smalti/core-internal';
+import { BEFORE_READ, DIAGNOSTICS, ServiceReason } from '@smalti/core-internal';
 import type { Handler, HandlerTable } from '../declaration/handler-table.ts';
 import type {
   CommandContext,
@@ -24,6 +24,9 @@ import { PagedState } from '../store/paged-state.ts';
 import { Store } from '../store/store.ts';
 import { inputCodec } from '../values/value-codec.ts';
 import { Diagnostics } from './diagnostics.ts';
+
+/** A command that was logged before this activation has run in spite of a mistake, and keeps that result. */
+const REFUSES_MISTAKES_SINCE = 6;
 
 /**
  * Rejections are stored in client sessions, and so in checkpoints. This text must never change, or replicas
@@ -92,10 +95,10 @@ export class HandlerMachine implements DefinedMachine {
       isRefused = true;
       reject(reason, mistake);
     };
-    // Replicas of release 0.8.0 ignore a mistake, so the entries before the activation keep that result.
-    scope.refuse = /* mark: refuses-from-activation */ isActivated(applied)
-      ? refuse
-      : (mistake, reason) => this.diagnostics.warnBeforeActivation(name, mistake, reason);
+    scope.refuse =
+      (applied.activation ?? 0) >= /* mark: refuses-from-activation */ REFUSES_MISTAKES_SINCE
+        ? refuse
+        : (mistake, reason) => this.diagnostics.warnBeforeActivation(name, mistake, reason);
     try {
       const context = this.extendContext({ time, at: { ...at }, version, reject });
       const result = run(this.createCommandState(scope), inputCodec.decode(input), context);

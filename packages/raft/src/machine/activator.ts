@@ -1,5 +1,5 @@
 import { type Entry, EntryKind, type MemberKey, type PeerId, payloadOf } from '@smalti/core';
-import { keyOf, memberId, membersOf, NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { BASE_ACTIVATION, keyOf, memberId, membersOf, NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { decodeActivation, encodeActivation } from '@smalti/core-internal';
 import { tooOldError } from '../api/too-old.ts';
 import type { Retry } from '../async/retry.ts';
@@ -24,8 +24,8 @@ export interface ActivatorDeps {
 }
 
 /**
- * Logs the activation once every member runs a release that implements it. A leader that has not searched its
- * whole log yet may log it a second time, which has no effect.
+ * Logs the newest activation once every member runs a release that implements it, and the base activation at
+ * once. A leader that has not searched its whole log yet may log one a second time, which has no effect.
  */
 export class Activator {
   readonly #deps: ActivatorDeps;
@@ -42,16 +42,25 @@ export class Activator {
     return Math.max(this.#committed, this.#deps.skipsInLog.activation);
   }
 
-  /** Called in each event loop turn before the commands are proposed, so that the new rules cover them. */
-  proposeIfDue(): void {
-    const { context, hasState, retry } = this.#deps;
-    if (!this.#isPending || context.consensus.changing || !hasState() || this.blockers().length > 0) return;
-    const draft = { kind: EntryKind.activation, payload: encodeActivation(NEWEST_ACTIVATION) };
-    if (context.propose([draft]) === null) retry.schedule();
-    else {
-      const text = `every member speaks peer protocol ${NEWEST_ACTIVATION}: activating its rules. Nodes of release 0.8.0 cannot run in this group from now on`;
-      context.note('info', text);
-    }
+  /**
+   * Called in each event loop turn before the commands are proposed, so that the new rules cover them.
+   * Returns false if commands must wait, because this leader's log still lacks the base activation.
+   */
+  proposeIfDue(): boolean {
+    if (!this.#isPending) return true;
+    const { context, hasState } = this.#deps;
+    if (!context.consensus.changing && hasState() && this.blockers().length === 0) {
+      const text = `every member speaks peer protocol ${NEWEST_ACTIVATION}: activating its rules. Nodes of earlier releases cannot run in this group from now on`;
+      if (this.#propose(NEWEST_ACTIVATION)) context.note('info', text);
+    } else if (/* mark: base-activation */ this.stored < BASE_ACTIVATION) this.#propose(BASE_ACTIVATION);
+    return this.stored >= BASE_ACTIVATION;
+  }
+
+  #propose(activation: number): boolean {
+    const draft = { kind: EntryKind.activation, payload: encodeActivation(activation) };
+    if (this.#deps.context.propose([draft]) !== null) return true;
+    this.#deps.retry.schedule();
+    return false;
   }
 
   /** Leader only: returns the nodes that delay the activation, because they are older, absent or loading. */

@@ -211,9 +211,12 @@ export class SkipsInLog {
     );
   }
 
-  /** The newest activation in the log, committed or not, or 0 if none is known. */
+  /** The highest activation in the log, committed or not, or 0 if none is known. */
   get activation(): number {
-    return this.#activations.findLast((each) => this.#isStillInLog(each))?.activation ?? 0;
+    let highest = 0;
+    for (const each of this.#activations)
+      if (each.activation > highest && this.#isStillInLog(each)) highest = each.activation;
+    return highest;
   }
 
   /**

@@ -122,8 +122,8 @@ export class Presences {
 
   /** The oldest group protocol version whose nodes can decode this node's log and checkpoints. */
   get minPeerProtocol(): number {
-    if (/* mark: activation-gate */ this.#activation > 0) return Math.min(this.#activation, GROUP_PROTOCOL);
-    return OLDEST_GROUP_PROTOCOL;
+    const needed = Math.min(/* mark: activation-gate */ this.#activation, GROUP_PROTOCOL);
+    return Math.max(needed, OLDEST_GROUP_PROTOCOL);
   }
 
   /**

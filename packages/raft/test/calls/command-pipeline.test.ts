@@ -81,7 +81,7 @@ function createHarness(given: Partial<Limits> = {}, beforeAppend: BeforeAppend =
   const idle = new Backlog(clock, limits);
   const waiting = new Backlog(clock, limits);
   const commands = new Commands('00'.repeat(8), follower, new Admission(clock, limits, waiting));
-  const forwarding = new Forwarding(follower, commands, waiting, { schedule: () => {} }, (_, each) => each);
+  const forwarding = new Forwarding(follower, commands, waiting, { schedule: () => {} });
   const own = new Commands('11'.repeat(8), leader, new Admission(clock, limits, idle));
   const proposals = new Proposals(leader, own, backlog, beforeAppend, PLAIN_ROUNDS);
   const calls = new HandleCalls();

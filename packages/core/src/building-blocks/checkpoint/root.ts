@@ -1,6 +1,6 @@
 import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
-import { NEWEST_ACTIVATION } from '../../formats/activation.ts';
+import { BASE_ACTIVATION, NEWEST_ACTIVATION } from '../../formats/activation.ts';
 import { type Cursor, toIndex, toTerm } from '../../vocabulary/cursor.ts';
 import { type ClusterId, type GroupId, toClusterId, toGroupId } from '../../vocabulary/ids.ts';
 import { ChunkKind } from './chunk-codec.ts';
@@ -14,9 +14,9 @@ export const MAX_ROOT_BYTES = 256 * 1024;
 export const MAX_SECTIONS = 64;
 
 /**
- * A root stores its activation as a suffix of the machine's signature. Plugins of release 0.8.0 can therefore
- * still decode it, while that release's nodes, restores and dumps all refuse it, and show the suffix. This
- * release refuses a later activation in the same way, because that suffix stays in the signature.
+ * A root stores its activation as a suffix of the machine's signature. The suffix of an activation that a
+ * release does not know stays in the signature. That release's plugins can therefore still decode the root,
+ * while its nodes, restores and dumps all refuse it, and show the suffix.
  */
 function suffixOf(activation: number): string {
   return activation > 0 ? ` (activation ${activation}: upgrade Smalti)` : '';
@@ -128,12 +128,12 @@ export function rootVersionOf(bytes: Uint8Array): number {
 
 function readMachineAndActivation(reader: ByteReader): Pick<CheckpointHeader, 'machine' | 'activation'> {
   const [signature, version] = [reader.text(), reader.varint()];
-  const suffix = suffixOf(NEWEST_ACTIVATION);
-  if (!signature.endsWith(suffix)) return { machine: { signature, version } };
-  return {
-    machine: { signature: signature.slice(0, -suffix.length), version },
-    activation: NEWEST_ACTIVATION,
-  };
+  for (let activation = BASE_ACTIVATION; activation <= NEWEST_ACTIVATION; activation++) {
+    const suffix = suffixOf(activation);
+    if (signature.endsWith(suffix))
+      return { machine: { signature: signature.slice(0, -suffix.length), version }, activation };
+  }
+  return { machine: { signature, version } };
 }
 
 function readAnchor(reader: ByteReader): Cursor {

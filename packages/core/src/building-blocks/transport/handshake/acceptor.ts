@@ -103,7 +103,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     if (group === null)
       throw unknownGroupError(open, 'both nodes belong to the same cluster, but have different group ids');
     const nonce = this.#deps.random.bytes(NONCE_BYTES);
-    const consent = plaintextConsent(this.#deps, local, open.identity);
+    const consent = plaintextConsent(this.#deps);
     const challenge: Challenge = { kind: 'challenge', group, identity: local, nonce, ...consent };
     this.#state = { open, challenge, local, candidate };
     return challenge;

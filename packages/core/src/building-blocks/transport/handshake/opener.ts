@@ -131,7 +131,7 @@ export class Opener {
     commonProtocol(this.#ownIdentity, peer);
     refusePlaintext(this.#deps, this.#ownIdentity, peer, challenge.allowsPlaintext === true);
     const previous = this.#deps.approach(peer, deriveBondId(hasher, this.#open, challenge));
-    const consent = plaintextConsent(this.#deps, this.#ownIdentity, peer);
+    const consent = plaintextConsent(this.#deps);
     const conversation = { open: this.#open, challenge, previous, binding, ...consent };
     this.#previousBondId = previous;
     const proofs = keysOf(credentials).map((key) => computeProof(hasher, 'opener', key, conversation));
@@ -154,7 +154,7 @@ export class Opener {
 
   #verify(proof: Uint8Array, challenge: Challenge, previous: Uint8Array): HandshakeResult {
     const { hasher, credentials, binding } = this.#deps;
-    const consent = plaintextConsent(this.#deps, this.#ownIdentity, challenge.identity);
+    const consent = plaintextConsent(this.#deps);
     const conversation = { open: this.#open, challenge, previous, binding, ...consent };
     const key = keysOf(credentials).find((each) =>
       hasher.equal(proof, computeProof(hasher, 'acceptor', each, conversation)),
