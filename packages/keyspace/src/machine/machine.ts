@@ -15,6 +15,7 @@ import { error, type KvError, type KvResult, NONE } from '../operation/result.ts
 import { kvResults } from '../operation/result-codec.ts';
 import { loggedCalendarOffset, storeCalendarOffset } from '../operation/system/calendar.ts';
 import { peekToken } from '../operation/system/token.ts';
+import { SINCE } from '../operation/versions.ts';
 import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
 import type { ScanPage } from '../storage/scans/scan-order.ts';
@@ -521,7 +522,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * windows are not extended, because they follow the wall clock.
    */
   timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
-    if (version < 4) return;
+    if (version < SINCE.leaseExtension) return;
     this.#beginEntry(at, version);
     const extraMs = Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS);
     extendLeases(this.#mainDatabase.system, extraMs);
@@ -534,12 +535,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   calendarLead(version: number): number | null {
-    const hasCalendar = /* mark: has-calendar */ version >= 5;
+    const hasCalendar = /* mark: has-calendar */ version >= SINCE.calendar;
     return hasCalendar ? this.leadMs : null;
   }
 
   setCalendarLead(ms: number, { at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
-    if (version < 5) return;
+    if (version < SINCE.calendar) return;
     this.#beginEntry(at, version);
     storeCalendarOffset(this.#mainDatabase, ms);
   }

@@ -1,4 +1,5 @@
 import type { AnyOperation } from '../operation/operation.ts';
+import { SINCE } from '../operation/versions.ts';
 import { operationOf } from './operations.ts';
 import type { KvCommand, KvCondition, KvStep } from './types.ts';
 
@@ -23,9 +24,9 @@ export function canGrow({ grows }: AnyOperation, step: KvStep): boolean {
  * active.
  */
 export function needsVersion(command: KvCommand): number {
-  let version = command.limits === undefined ? 1 : 4;
+  let version = command.limits === undefined ? 1 : SINCE.commandLimits;
   if (command.op !== 'transaction') return Math.max(version, stepVersion(command));
-  version = Math.max(version, command.whole ? 3 : 2);
+  version = Math.max(version, command.whole ? SINCE.wholeTransactions : SINCE.transactions);
   for (const condition of command.conditions) version = Math.max(version, conditionVersion(condition));
   for (const step of command.steps) version = Math.max(version, stepVersion(step));
   return version;
@@ -47,10 +48,10 @@ function lightenStep<Step extends KvStep>(step: Step): Step | null {
 }
 
 function stepVersion({ op, db }: KvStep): number {
-  return Math.max(operationOf(op).since, db ? 4 : 1);
+  return Math.max(operationOf(op).since, db ? SINCE.databases : 1);
 }
 
 function conditionVersion(condition: KvCondition): number {
-  if (condition.db) return 4;
-  return 'member' in condition || 'revision' in condition ? 3 : 2;
+  if (condition.db) return SINCE.databases;
+  return 'member' in condition || 'revision' in condition ? SINCE.collections : SINCE.transactions;
 }

@@ -6,6 +6,7 @@ import {
   type SnapshotSpan,
 } from '@smalti/core';
 import { LOSSLESS } from '@smalti/core-internal';
+import { SINCE } from '../operation/versions.ts';
 import { CollectionLoader } from '../storage/items/collection-loader.ts';
 import { DeadlineLoader } from '../storage/items/deadline-loader.ts';
 import {
@@ -25,10 +26,6 @@ import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import { TextRunWriter } from '../storage/values/text-run.ts';
 import { isDatabase, type KvContent } from './databases.ts';
 import { itemCursor } from './list-cursor.ts';
-
-/** Machine version 3 introduced collections. Version 4 introduced streams, and databases other than 0. */
-const COLLECTIONS_VERSION = 3;
-const DATABASES_VERSION = 4;
 
 /** The database whose items are being appended, and the loader for the expiries of its keys. */
 interface LoadTarget {
@@ -63,7 +60,7 @@ export class KvSnapshot implements Snapshot {
    */
   constructor(content: KvContent | number, spareHeap = 0) {
     this.#runs = new TextRunWriter(spareHeap);
-    this.#version = typeof content === 'number' ? content : DATABASES_VERSION;
+    this.#version = typeof content === 'number' ? content : SINCE.databases;
     this.#content = typeof content === 'number' ? emptyContent() : content;
   }
 
@@ -110,7 +107,7 @@ export class KvSnapshot implements Snapshot {
     this.#sections = null;
     for (let hasMore = item.next(); hasMore;) {
       const section = currentSection(item);
-      if (section === TIME_SECTION || (section > MAIN_STRINGS && this.#version < COLLECTIONS_VERSION)) {
+      if (section === TIME_SECTION || (section > MAIN_STRINGS && this.#version < SINCE.collections)) {
         // Group time appears once, before all keys.
         if (this.#section !== TIME_SECTION || this.#content.time !== 0) throw unsortedError();
         this.#content = { ...this.#content, time: decodeTime(item) };
@@ -168,7 +165,7 @@ export class KvSnapshot implements Snapshot {
 
   /** Ends the current section, and begins a later one. */
   #enterSection(section: number): LoadTarget {
-    if (section > SYSTEM_SECTION && (this.#version < DATABASES_VERSION || !isDatabase(databaseOf(section))))
+    if (section > SYSTEM_SECTION && (this.#version < SINCE.databases || !isDatabase(databaseOf(section))))
       throw new DecodeError('an item of an unknown database', 0);
     if (section < this.#section) throw unsortedError();
     this.#endSection();

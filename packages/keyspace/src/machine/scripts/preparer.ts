@@ -1,10 +1,8 @@
+import { SINCE } from '../../operation/versions.ts';
 import { isUnprepared } from '../codecs.ts';
 import type { KvMachine } from '../machine.ts';
 import type { ScriptEngine, ScriptMessage, ScriptOverLimit } from './engine.ts';
 import { type ForkLimits, ScriptFork } from './script-fork.ts';
-
-/** The machine version that added slow scripts and large transactions. */
-const SLOW_SCRIPTS_SINCE = 5;
 
 /** The dependencies of a {@link ScriptPreparer}. */
 export interface ScriptPreparerDeps {
@@ -42,7 +40,7 @@ export class ScriptPreparer {
 
   constructor(deps: ScriptPreparerDeps) {
     this.#deps = deps;
-    this.slowCommands = { since: SLOW_SCRIPTS_SINCE, maxMs: deps.timeLimitMs };
+    this.slowCommands = { since: SINCE.slowScripts, maxMs: deps.timeLimitMs };
   }
 
   wants(command: Uint8Array): boolean {

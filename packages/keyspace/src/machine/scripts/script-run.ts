@@ -2,7 +2,7 @@ import type { Cost } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
 import { spentSince } from '../../operation/ledger.ts';
 import type { KvError, KvResult } from '../../operation/result.ts';
-import { LOGGED_MESSAGES_SINCE } from '../../types/keys/publish.ts';
+import { SINCE } from '../../operation/versions.ts';
 import { Budget, type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from '../budget.ts';
 import { demandsOf } from '../demands.ts';
 import type { KvMachine } from '../machine.ts';
@@ -194,7 +194,7 @@ export class ScriptRun implements ScriptHost {
 
   publish(message: ScriptMessage): number {
     const { kind, channel, payload } = message;
-    if (this.#target.database.version >= LOGGED_MESSAGES_SINCE) {
+    if (this.#target.database.version >= SINCE.loggedMessages) {
       const [hasWritten, memory] = [this.#hasWritten, this.machine.memory];
       this.run({ op: 'publish', kind, channel, payload });
       // A message costs work like a write, but the memory rules ignore it: only one index is stored for all

@@ -3,6 +3,7 @@ import { boolean, optional, position, text, type ValueOf } from '../../operation
 import { defineCommand } from '../../operation/operation.ts';
 import { error, type KvError, type KvResult, NO } from '../../operation/result.ts';
 import { type Touches, withRight } from '../../operation/touches.ts';
+import { SINCE } from '../../operation/versions.ts';
 import { additionError, addJobs, enqueueFields } from '../jobs/add.ts';
 import { milliseconds, record } from '../jobs/fields.ts';
 import { LINKED_JOB_WORK } from '../jobs/job-options.ts';
@@ -119,7 +120,7 @@ function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCance
     batch !== null &&
     batch.run !== 0 &&
     found?.isCancelled &&
-    system.version >= /* mark: final-cancel-since */ 7
+    system.version >= /* mark: final-cancel-since */ SINCE.finalCancel
   )
     return ifCancelled(batch);
   if (after !== null && awaited === null) return notFoundError(system, after);
@@ -165,7 +166,7 @@ function cancelledError({ name, run }: RunReference): KvError {
 
 function notFoundError({ version }: Database, { name, run }: RunReference): KvError {
   const text = `ERR ${run === 0 ? '' : `run ${run} of `}batch ${name} was not found`;
-  if (version < 7)
+  if (version < SINCE.batchNotFoundText)
     return error(
       `${text}: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job`,
     );

@@ -5,6 +5,7 @@ import { error, type KvError, type KvResult, type KvScored, NO } from '../../ope
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { declareRight } from '../../operation/touches.ts';
+import { SINCE } from '../../operation/versions.ts';
 import type { Links } from '../batches/views.ts';
 import { DECLARED_ID, DECLARED_KEY } from '../schedules/run-note.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
@@ -31,7 +32,7 @@ const NOTES_OVERHEAD_BYTES = 64;
  * hand overlaps no run.
  */
 function needsScheduleKey(system: Database, queue: StoredQueue): boolean {
-  const mayBe = system.version >= 5 && queue.name.startsWith(SCHEDULE_QUEUE_PREFIX);
+  const mayBe = system.version >= SINCE.scheduleKeys && queue.name.startsWith(SCHEDULE_QUEUE_PREFIX);
   return mayBe && queue.part('schedule').text(DECLARED_ID) !== undefined;
 }
 

@@ -3,6 +3,7 @@ import { atLeast, boolean, list, natural, oneOf, optional, text, tuple } from '.
 import { defineCommand } from '../../operation/operation.ts';
 import { type KvResult, NO, YES } from '../../operation/result.ts';
 import { declareRight } from '../../operation/touches.ts';
+import { SINCE } from '../../operation/versions.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { orphanLinks } from '../batches/batch-ticks.ts';
@@ -64,8 +65,8 @@ const changejob = defineCommand({
     const queue = new StoredQueue(system, name);
     const found = findLiveJob(queue, id);
     if (found === null) return how === 'retry' && queue.deadLetters.revive(id) ? YES : NO;
-    // Until version 5, a job whose lease had expired counted as running.
-    const isRunning = system.version < 5 ? found.job.token !== 0 : found.state === 'running';
+    const isRunning =
+      system.version < SINCE.expiredJobsWait ? found.job.token !== 0 : found.state === 'running';
     if (how === 'cancel' && !isRunning) queue.cancel(found.job);
     else if (
       how === 'retry' &&

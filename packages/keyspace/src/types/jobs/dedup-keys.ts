@@ -1,4 +1,5 @@
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
+import { SINCE } from '../../operation/versions.ts';
 import type { JobRecord } from './job-record.ts';
 import { PackedReader, packedText } from './packed-text.ts';
 import type { StoredPart } from './stored-part.ts';
@@ -40,7 +41,7 @@ export class DedupKeys {
 
   /** Releases the key of a job that starts, or that is cancelled while it runs. */
   start(job: JobRecord, version: number): void {
-    if (this.#release(job) && version >= 5)
+    if (this.#release(job) && version >= SINCE.startedJobKeys)
       this.#startedJobs.set(job.header.dedupKey, packedText(job.id, ''));
   }
 

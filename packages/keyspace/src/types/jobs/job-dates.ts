@@ -1,6 +1,7 @@
 import type { Database } from '../../operation/database.ts';
 import { calendarTime, loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
+import { SINCE } from '../../operation/versions.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, firstAlarm, setAlarm } from './alarms.ts';
 import type { MoveBudget } from './job-options.ts';
@@ -48,7 +49,8 @@ export class JobDates {
   add(id: string, date: number): void {
     const [system, { name }] = [this.#system, this.#queue];
     const isDue = date <= calendarTime(system);
-    if (system.version < 6 || !loggedCalendarOffset(system) || /* mark: drops-date */ isDue) return;
+    if (system.version < SINCE.jobDates || !loggedCalendarOffset(system) || /* mark: drops-date */ isDue)
+      return;
     this.#dates.set(id, encodeScored(date, null));
     if (date < alarmOf(system, name, 'calendar')) setAlarm(system, name, date, 'calendar');
   }

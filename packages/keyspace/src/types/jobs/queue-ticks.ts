@@ -2,6 +2,7 @@ import { contentAt, type Database } from '../../operation/database.ts';
 import { OK } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
+import { SINCE } from '../../operation/versions.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { tickBatches } from '../batches/batch-ticks.ts';
 import { ALARM_STEP_MS, firstAlarm, setAlarm } from './alarms.ts';
@@ -36,7 +37,7 @@ function mustScan(system: Database): boolean {
 
 /** Returns the group time at which {@link tickQueues} has something to do, or null. */
 export function queueDeadline(system: Database, version: number): number | null {
-  if (version >= 5 && mustScan(system)) return system.time;
+  if (version >= SINCE.alarms && mustScan(system)) return system.time;
   let first: number | null = null;
   for (const alarm of [firstAlarm(system), firstDateAlarm(system), firstAlarm(system, 'batch')])
     if (alarm !== null && (first === null || alarm.at < first)) first = alarm.at;
@@ -45,7 +46,7 @@ export function queueDeadline(system: Database, version: number): number | null 
 
 /** Handles the alarms that are due, and sets the next ones. */
 export function tickQueues(system: Database): void {
-  if (system.version < 5) return;
+  if (system.version < SINCE.alarms) return;
   if (mustScan(system)) scanQueues(system);
   applyDueDates(system);
   expireJobs(system);

@@ -1,6 +1,7 @@
 import type { Database } from '../../operation/database.ts';
 import type { KvScored } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
+import { SINCE } from '../../operation/versions.ts';
 import type { HeldJobEntry } from '../batches/batch-run.ts';
 import { JobLinks } from '../batches/job-links.ts';
 import { RunLog } from '../schedules/run-log.ts';
@@ -133,7 +134,7 @@ export class StoredQueue {
   /** Stores the settings. Returns false if they are unchanged. */
   configure(settings: QueueSettings): boolean {
     const before = this.settings;
-    if (settings.recordsEvents && this.#system.version >= 5) this.history.beginEvents();
+    if (settings.recordsEvents && this.#system.version >= SINCE.eventsStart) this.history.beginEvents();
     if (!writeSettings(this.part('settings'), before, settings)) return false;
     if (before.recordsEvents && !settings.recordsEvents) this.history.trimEvents();
     if (settings.rateLimit === 0) this.part('rate').clear();
@@ -201,7 +202,7 @@ export class StoredQueue {
 
   /** Makes sure that the group logs a tick at or soon after the group time `at`. */
   wakeAt(at: number): void {
-    if (/* mark: sets-no-alarm */ this.#system.version < 5 || at === BLOCKED_SCORE) return;
+    if (/* mark: sets-no-alarm */ this.#system.version < SINCE.alarms || at === BLOCKED_SCORE) return;
     const alarm = at > this.time ? coarseExpiry(at, ALARM_STEP_MS) : this.time;
     this.#alarmAt ??= alarmOf(this.#system, this.name);
     if (alarm >= this.#alarmAt) return;
@@ -440,7 +441,7 @@ export class StoredQueue {
    */
   cancelRunning(job: JobRecord): boolean {
     const { version } = this.#system;
-    if (/* mark: cancel-frees-key */ version >= 6 && job.header.dedupKey !== '')
+    if (/* mark: cancel-frees-key */ version >= SINCE.cancelFreesKey && job.header.dedupKey !== '')
       this.dedup.start(job, version);
     if (this.isCancelling(job.id)) return false;
     this.part('cancelling').set(job.id, '');
@@ -472,7 +473,7 @@ export class StoredQueue {
     /* mark: replaced-job-frees-slot */ this.#releaseSlot(job);
     this.#endWait(job);
     const dropsResult = job.header.extras.keepResultMs > 0 && next.header.extras.keepResultMs === 0;
-    if (!dropsResult || this.#system.version < 6) return;
+    if (!dropsResult || this.#system.version < SINCE.droppedResultWakes) return;
     // No outcome will wake the callers that await the result. They also observe this collection.
     this.part('progress').set(job.id, '');
     this.part('progress').delete(job.id);
@@ -535,7 +536,7 @@ export class StoredQueue {
   /** Records since when a job is due, unless that is already recorded. */
   #beginWait({ id }: JobRecord, since: number): void {
     const dueSince = this.part('dueSince');
-    if (this.#system.version >= 6 && dueSince.text(id) === undefined)
+    if (this.#system.version >= SINCE.dueSince && dueSince.text(id) === undefined)
       dueSince.set(id, encodeScored(since, null));
   }
 

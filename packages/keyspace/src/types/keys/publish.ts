@@ -2,10 +2,8 @@ import { contentAt, type Database } from '../../operation/database.ts';
 import { oneOf, text } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
 import { OK } from '../../operation/result.ts';
+import { SINCE } from '../../operation/versions.ts';
 import { textOf } from '../../storage/values/item.ts';
-
-/** The machine version from which the messages of scripts and transactions are steps in the log. */
-export const LOGGED_MESSAGES_SINCE = 5;
 
 /** The hash in the system database that holds the index of the last entry with a message. */
 const MESSAGES_KEY = '#messages';
@@ -19,7 +17,7 @@ const INDEX_FIELD = 'last';
 const publish = defineCommand({
   op: 'publish',
   number: 239,
-  since: LOGGED_MESSAGES_SINCE,
+  since: SINCE.loggedMessages,
   touches: () => 'all',
   batches: false,
   fields: { kind: oneOf(['channel', 'shard']), channel: text, payload: text },

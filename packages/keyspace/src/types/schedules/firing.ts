@@ -1,5 +1,6 @@
 import type { Database } from '../../operation/database.ts';
 import { loggedCalendarOffset } from '../../operation/system/calendar.ts';
+import { SINCE } from '../../operation/versions.ts';
 import { addJobs } from '../jobs/add.ts';
 import { MAX_JOBS_PER_ENTRY } from '../jobs/job-options.ts';
 import { NO_HEADER } from '../jobs/job-record.ts';
@@ -62,11 +63,15 @@ export function runOccurrence<Record extends ScheduleRecord>(
   if (hasJob) addRun(system, queue, id, at, random, false);
   const last = missed?.[1] ?? at;
   const lastRun = hasJob ? at : previousRun;
-  if (system.version >= 5 && (isLate || isBlocked))
+  if (system.version >= SINCE.runLog && (isLate || isBlocked))
     runs.skipped(id, [at, at, 1], isLate ? 'missed' : 'overlap');
   if (missed !== null) runs.skipped(id, missed, 'missed');
   return {
-    record: { ...record, last, lastRun: system.version < 5 || lastRun === last ? undefined : lastRun },
+    record: {
+      ...record,
+      last,
+      lastRun: system.version < SINCE.runLog || lastRun === last ? undefined : lastRun,
+    },
     fired: {
       missed: Number(isLate) + (missed?.[2] ?? 0),
       overlapped: Number(isBlocked) + replaced,
@@ -88,7 +93,7 @@ export function addRun(
     id === DECLARED_ID
       ? { header: NO_HEADER, payload: `{"scheduledAt":${at}}`, origin: null }
       : decodeTemplate(queue.part('templates').text(id) ?? '');
-  const isLogged = system.version >= 5;
+  const isLogged = system.version >= SINCE.runLog;
   const result = addJobs(
     system,
     {

@@ -6,6 +6,7 @@ import { error, type KvError, NO, NONE, YES } from '../../operation/result.ts';
 import { calendarTime, loggedCalendarOffset } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { declareRight, touchesAll } from '../../operation/touches.ts';
+import { SINCE } from '../../operation/versions.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { milliseconds, NAME_TOO_LONG, record } from '../jobs/fields.ts';
 import { MAX_JOB_KEY_BYTES, MAX_JOBS_PER_ENTRY, MAX_PRIORITY } from '../jobs/job-options.ts';
@@ -141,7 +142,7 @@ function setSchedule(
     spec,
     skipAfterMs,
     changedAt: time,
-    startSpec: system.version >= 7 ? startSpecAfter(before, spec) : undefined,
+    startSpec: system.version >= SINCE.startSpec ? startSpecAfter(before, spec) : undefined,
   });
   return true;
 }
