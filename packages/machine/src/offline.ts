@@ -14,10 +14,11 @@ import { decodeText, encodeText } from './values/binary-string.ts';
 import { fromTagged, toTagged } from './values/json.ts';
 import { decodeStored, encodeStored, orderedValueCodec, valueCodec } from './values/value-codec.ts';
 
-export { CATALOG_KEY, STAMP_KEY } from './indexes/catalog.ts';
+export { STAMP_KEY } from './formats/index-stamp.ts';
+export { CATALOG_KEY } from './indexes/catalog.ts';
 export { checkSecretRow, SECRET_KEY } from './indexes/cursor-secret.ts';
 export { checkCatalogRow, ENTRY_KEY_RANGE, isRebuiltKey, stampCommand } from './indexes/stored-indexes.ts';
-export { IndexTrust } from './indexes/trust.ts';
+export { IndexTrust } from './legacy/trust.ts';
 export { checkHiddenRow, holdCommand, summarizeTasks, type TaskSummary } from './tasks/stored-tasks.ts';
 export { HIDDEN_PREFIX, SWITCH_KEY };
 

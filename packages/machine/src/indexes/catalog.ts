@@ -1,19 +1,18 @@
 // This file defines the hidden rows of a service's indexes. The *catalog* lists them, so that every leader
 // maintains each index, whatever its own code declares. Each index has one *entry* for each row of its map.
 // Logs, checkpoints and dumps hold these rows, so later releases must be able to read them.
+
 import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
 import type { IndexDeclaration } from '../declaration/map-declarations.ts';
+import { INDEX_ROWS_PREFIX } from '../formats/index-stamp.ts';
 import { PREFIX_END } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';
 import { binaryToBytes, encodeText, fromCharCodes } from '../values/binary-string.ts';
 import { decodeStored, encodeStored } from '../values/value-codec.ts';
 import { encodeParts, type Field, parseField } from './entry-keys.ts';
 
-/** The keys of the catalog, the stamp and the progress of each index start with this prefix. */
-export const INDEX_ROWS_PREFIX = `${HIDDEN_PREFIX}index\0`;
 /** This row is never deleted, so no id is used twice. */
 export const CATALOG_KEY = `${INDEX_ROWS_PREFIX}catalog`;
-export const STAMP_KEY = `${INDEX_ROWS_PREFIX}stamp`;
 
 /**
  * An index is unusable while it is `building`. It is `checking` while a scan looks for rows that had the same

@@ -2,21 +2,20 @@
 // positions of an index into those below it and the others. It is safe in a URL, and has no id of an index,
 // so it outlives a rebuild. Users store cursors, so later releases must be able to read both forms:
 // - An *opaque* cursor is a format byte and the encrypted edge. It means the same in both directions.
-// - A *plain* cursor is a hash of the index, a dot and a readable position. Its edge lies after that
-//   position, in the direction of the list. A state without a secret issues these, as release 0.8.0 does.
+// - A *plain* cursor has a readable position. Its edge lies after that position, in the direction of the
+//   list. A state without a secret issues these.
+
 import { gcmsiv } from '@noble/ciphers/aes.js';
 import { ServiceReason } from '@smalti/core-internal';
 import { OwnRejection } from '../calls/failures.ts';
 import { CallFlag } from '../formats/raw-call.ts';
+import { decodePlainCursor, encodePlainCursor } from '../legacy/plain-cursors.ts';
 import type { HandlerScope } from '../maps/machine-map.ts';
+import { fromBase64Url, toBase64Url } from '../values/base64-url.ts';
 import { binaryToBytes, encodeText, fromCharCodes } from '../values/binary-string.ts';
 import type { Layout } from './catalog.ts';
 import { type CursorSecret, readSecret } from './cursor-secret.ts';
 import { edgeAfter, type PageStop } from './page-scan.ts';
-
-// Node.js and browsers both have these functions.
-declare function btoa(binary: string): string;
-declare function atob(base64: string): string;
 
 const OPAQUE_FORMAT = '\x01';
 /** An edge is padded to a multiple of this size, which hides the exact length of its row's fields and key. */
@@ -46,8 +45,8 @@ export interface Cursors {
 
 export const PLAIN_CURSORS: Cursors = {
   encode: ({ index }, [last, following], isBackwards) =>
-    encodePlainCursor(index, (isBackwards ? following : last).position),
-  decode: ({ index, reverse }, cursor) => edgeAfter(decodePlainCursor(index, cursor), reverse),
+    encodePlainCursor(index.identity, (isBackwards ? following : last).position),
+  decode: ({ index, reverse }, cursor) => edgeAfter(positionOfPlainCursor(index, cursor), reverse),
 };
 
 /** The cursors of one run of a handler. They are opaque if its state has a secret. */
@@ -83,24 +82,11 @@ export class CallCursors implements Cursors {
   }
 }
 
-export function encodePlainCursor(layout: Layout, position: string): string {
-  return plainPrefixOf(layout) + toBase64Url(position);
-}
-
-/** Returns the position. Every position only narrows a range, so a forged one selects no row outside it. */
-export function decodePlainCursor(index: PagedList['index'], cursor: unknown): string {
-  const prefix = plainPrefixOf(index);
-  const isOwn = typeof cursor === 'string' && cursor.startsWith(prefix);
-  const position = isOwn ? fromBase64Url(cursor.slice(prefix.length)) : null;
+/** Returns the position, or rejects the call with `invalid-input`. */
+export function positionOfPlainCursor(index: PagedList['index'], cursor: unknown): string {
+  const position = decodePlainCursor(index.identity, cursor);
   if (position === null) throw invalidCursor(index);
   return position;
-}
-
-/** Returns the FNV-1a hash of the definition, and a separator. */
-function plainPrefixOf({ identity }: Layout): string {
-  let hash = 0x811c_9dc5;
-  for (let i = 0; i < identity.length; i++) hash = Math.imul(hash ^ identity.charCodeAt(i), 0x0100_0193);
-  return `${(hash >>> 0).toString(36)}.`;
 }
 
 /** The associated data leaves out the bounds and the filter, because they may change between two pages. */
@@ -111,18 +97,6 @@ function cipherOf({ key }: CursorSecret, { index, prefix }: PagedList) {
 function decrypt(secret: CursorSecret, list: PagedList, ciphertext: string): string | null {
   try {
     return fromCharCodes(cipherOf(secret, list).decrypt(binaryToBytes(ciphertext)));
-  } catch {
-    return null;
-  }
-}
-
-function toBase64Url(binary: string): string {
-  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-}
-
-function fromBase64Url(text: string): string | null {
-  try {
-    return atob(text.replaceAll('-', '+').replaceAll('_', '/'));
   } catch {
     return null;
   }

@@ -1,12 +1,14 @@
 // This file lets operators see the indexes of one replica, and read rows through them.
+
 import { RejectCommand, SmaltiError } from '@smalti/core';
 import { type IndexHooks, type IndexStatus, resolveShortCursor, toShortCursor } from '@smalti/core-internal';
 import { toError } from '../calls/failures.ts';
+import { encodePlainCursor } from '../legacy/plain-cursors.ts';
 import { type HandlerScope, PREFIX_END } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';
 import { decodeText } from '../values/binary-string.ts';
 import { countKeys, type Index, type Layout, readProgress } from './catalog.ts';
-import { decodePlainCursor, encodePlainCursor, PLAIN_CURSORS } from './cursors.ts';
+import { PLAIN_CURSORS, positionOfPlainCursor } from './cursors.ts';
 import { type IndexAccess, readEntries } from './entry-reads.ts';
 import { IndexReader } from './index-reader.ts';
 import { firstRow, rowsOf } from './index-work.ts';
@@ -86,7 +88,7 @@ export function readIndexRows(
   }
   const [access, index] = [readOnlyAccess(replica, scope), { ...layout, name, isUnique: false }];
   const convert = (cursor: string | null | undefined, change: (position: string) => string): string | null =>
-    cursor == null ? null : encodePlainCursor(index, change(decodePlainCursor(index, cursor)));
+    cursor == null ? null : encodePlainCursor(index.identity, change(positionOfPlainCursor(index, cursor)));
   const positionsWith = (prefix: string): string[] =>
     readEntries(
       access,

@@ -1,6 +1,9 @@
 // This file holds the facts about indexes that are local to one replica: the indexes that its own code
 // declares, and whether it trusts the stored ones.
+
 import type { HandlerTable } from '../declaration/handler-table.ts';
+import { STAMP_KEY, stampOf } from '../formats/index-stamp.ts';
+import { IndexTrust } from '../legacy/trust.ts';
 import type { HandlerScope } from '../maps/machine-map.ts';
 import type { AnyStore, Writes } from '../store/writes.ts';
 import { decodeStored } from '../values/value-codec.ts';
@@ -12,10 +15,8 @@ import {
   type Index,
   type Layout,
   layoutOf,
-  STAMP_KEY,
   type StoredCatalog,
 } from './catalog.ts';
-import { IndexTrust, stampOf } from './trust.ts';
 
 export class ReplicaIndexes {
   readonly declared: readonly DeclaredIndex[];

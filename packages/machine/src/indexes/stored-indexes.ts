@@ -3,19 +3,11 @@
 import { isOptionsObject } from '@smalti/core-internal';
 import { MEMBER_NAME_PATTERN } from '../declaration/handler-table.ts';
 import { isField } from '../declaration/map-declarations.ts';
+import { INDEX_ROWS_PREFIX, STAMP_KEY, stampOf } from '../formats/index-stamp.ts';
 import { encodeWrites } from '../formats/service-codecs.ts';
 import { decodeStored, valueCodec } from '../values/value-codec.ts';
-import {
-  CATALOG_KEY,
-  INDEX_ROWS_PREFIX,
-  layoutOf,
-  PHASES,
-  STAMP_KEY,
-  type StoredCatalog,
-  type StoredIndex,
-} from './catalog.ts';
+import { CATALOG_KEY, layoutOf, PHASES, type StoredCatalog, type StoredIndex } from './catalog.ts';
 import { INDEX_CALL } from './index-calls.ts';
-import { stampOf } from './trust.ts';
 
 const ENTRY_KEY_PATTERN = /^@i\d+\0/;
 /** The entries of all indexes lie in this range, and no other rows do. Its end is excluded. */

@@ -1,16 +1,10 @@
 // Leaders up to release 0.7.0 have written rows without their entries, and replicas store whatever a leader
-// logs. So the state cannot record that its indexes are wrong, and each replica must find out by itself. A
-// leader that maintains the indexes writes a *stamp*, which names its cluster and term, no later than its
-// first write to a user's map.
-import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
-import type { Writes } from '../store/writes.ts';
-import { encodeStored } from '../values/value-codec.ts';
-import { STAMP_KEY } from './catalog.ts';
+// logs. So the state cannot record that its indexes are wrong, and each replica must find out by itself,
+// from the leaders' stamps.
 
-/** The term alone is not enough, because a restore starts the terms again. */
-export function stampOf(cluster: string, term: number): string {
-  return encodeStored([cluster, term]);
-}
+import { HIDDEN_PREFIX } from '../declaration/handler-table.ts';
+import { STAMP_KEY, stampOf } from '../formats/index-stamp.ts';
+import type { Writes } from '../store/writes.ts';
 
 /**
  * An immutable verdict on the indexes of one state: they match their rows if the state has the stamp of this
