@@ -16,6 +16,8 @@ const MAX_EXAMINED_ENTRIES = 1_000_000;
 export class EntryBudget {
   /** The machine version that is active at the command being applied. */
   version = 1;
+  /** The activation that is in force at that command, or 0. */
+  activation = 0;
   #index = 0;
   #bytesLeft = 0;
   /**

@@ -69,6 +69,10 @@ export class LiveDatabase implements Database {
     return this.#entryBudget.version;
   }
 
+  get activation(): number {
+    return this.#entryBudget.activation;
+  }
+
   get index(): number {
     return this.#entryBudget.index;
   }

@@ -97,6 +97,8 @@ export interface KvContext {
   readonly at?: { readonly index: number };
   /** The active machine version, which a Raft group passes. It defaults to the newest. */
   readonly version?: number;
+  /** The activation that is in force, which a Raft group passes. It defaults to none. */
+  readonly activation?: number | undefined;
 }
 
 /** Runs a script on a fork (the leader's copy of the machine), and returns its effects. */
@@ -403,22 +405,23 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return answer;
   }
 
-  #beginCommand(command: KvCommand, { at, version = KV_VERSION }: KvContext): Budget | null {
+  #beginCommand(command: KvCommand, { at, version = KV_VERSION, activation }: KvContext): Budget | null {
     if (version < KV_VERSION && version < needsVersion(command)) {
       const needed = `needs version ${needsVersion(command)} of the state machine`;
       throw new RejectCommand('version', `${command.op} ${needed}`);
     }
-    this.#beginEntry(at, version);
+    this.#beginEntry(at, version, activation);
     return command.limits === undefined ? null : new Budget(this.#mainDatabase, command.limits);
   }
 
   /**
-   * Every log entry starts here. The version is not part of a checkpoint, so it must never be left over from
-   * an earlier entry.
+   * Every log entry starts here. The machine's items hold neither the version nor the activation, so these
+   * must never be left over from an earlier entry.
    */
-  #beginEntry(at: KvContext['at'], version: number): void {
+  #beginEntry(at: KvContext['at'], version: number, activation = 0): void {
     this.#entryBudget.begin(at?.index ?? this.#entryBudget.index + 1);
     this.#entryBudget.version = version;
+    this.#entryBudget.activation = activation;
   }
 
   #runStep(step: KvStep, time: number, budget: Budget | null): KvResult {
@@ -521,9 +524,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    * Extends the leases of locks and jobs by the length of a jump in group time. Expiries, delays and rate
    * windows are not extended, because they follow the wall clock.
    */
-  timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
+  timeJumped(ms: number, { time, at, version, activation }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < SINCE.leaseExtension) return;
-    this.#beginEntry(at, version);
+    this.#beginEntry(at, version, activation);
     const extraMs = Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS);
     extendLeases(this.#mainDatabase.system, extraMs);
     extendJobLeases(this.#mainDatabase.system, extraMs);
@@ -539,9 +542,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return hasCalendar ? this.leadMs : null;
   }
 
-  setCalendarLead(ms: number, { at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
+  setCalendarLead(ms: number, { at, version, activation }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < SINCE.calendar) return;
-    this.#beginEntry(at, version);
+    this.#beginEntry(at, version, activation);
     storeCalendarOffset(this.#mainDatabase, ms);
   }
 
@@ -582,8 +585,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return unneededResults(this.#mainDatabase.system, after);
   }
 
-  tick({ time, at, version = KV_VERSION }: KvContext): void {
-    this.#beginEntry(at, version);
+  tick({ time, at, version = KV_VERSION, activation }: KvContext): void {
+    this.#beginEntry(at, version, activation);
     this.#advanceTime(time, MAX_EXPIRED_PER_TICK);
     tickQueues(this.#mainDatabase.system);
     this.#flushEvents();

@@ -13,6 +13,8 @@ export interface Database {
   readonly time: number;
   /** The machine version that is active at the command being applied. A query must not read it. */
   readonly version: number;
+  /** The activation that is in force at the entry being applied, or 0. A query must not read it. */
+  readonly activation: number;
   /**
    * The index of the log entry being applied. A query must not use it, because it is not part of a
    * checkpoint.
