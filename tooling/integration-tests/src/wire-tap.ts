@@ -53,7 +53,7 @@ export class WireTap {
   readonly peakQueued: Record<Lane, number> = { control: 0, bulk: 0 };
   /** The nodes that advertise at most {@link oldProtocol} from their next start. */
   readonly oldProtocolNodes = new Set<string>();
-  /** By default, the peers of those nodes treat them as release 0.8.0. */
+  /** By default, the peers of those nodes treat them as the last release. */
   oldProtocol = OLDEST_GROUP_PROTOCOL;
   /**
    * Receives each arriving message. A test may replace it, to delay or repeat `deliver` as a real transport

@@ -13,7 +13,7 @@ import type { MemberSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions } from './generated/options.ts';
 import { memberSettings, parseKeys } from './member-options.ts';
-import { StartLogger, waitForGroup, waitForVersion } from './wait-for-group.ts';
+import { StartLogger, waitForGroup, waitForSwitches } from './wait-for-group.ts';
 
 /** A node that has joined its group. */
 export type Member<Machine extends AnyStateMachine = KvMachine> = NodeRuntime<Machine> & {
@@ -85,7 +85,7 @@ async function startMember<Machine extends AnyStateMachine>(
     member.reportTo(telemetry);
     if (settings.listen === '') await checkAlone(member.group, settings.id, abort);
     await waitForGroup(member, logger, abort, Boolean(settings.http));
-    await waitForVersion(member.group, abort);
+    await waitForSwitches(member.group, abort);
     await member.archive?.awaitLayout();
   } catch (error) {
     await member.close().catch(() => {});

@@ -6,8 +6,7 @@ import type { AnyGroup } from '../machine/node-machine.ts';
 /** How often a process that waits for its group logs the reason. */
 const LOG_INTERVAL_MS = 5_000;
 /**
- * How long a sole member waits for the entry that activates its machine's newest version, unless it is still
- * storing that entry.
+ * How long a sole member waits for the entry of a switch, unless it is still storing that entry.
  */
 const VERSION_WAIT_MS = 5_000;
 /** Warning codes that are expected while processes start one after another. */
@@ -102,17 +101,18 @@ function unreachableForSkip(cause: SmaltiError, index: number): SmaltiError {
 }
 
 /**
- * A sole member activates its machine's newest version by itself, and waits for that here, so that a
- * program's first commands are not refused, and run no older handlers. With more members, the others may
+ * A sole member logs the newest activation and machine version by itself, and waits for them here, so that a
+ * program's first commands are not refused, and run by no older rules. With more members, the others may
  * still run older code.
  */
-export async function waitForVersion(
+export async function waitForSwitches(
   group: Pick<AnyGroup, 'when' | 'status'>,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   for (;;) {
-    const { members, machineVersion, applied } = group.status();
-    if (members.length > 1 || machineVersion.inForce >= machineVersion.newest) return;
+    const { members, machineVersion, activation, applied } = group.status();
+    const isActivationDue = activation.inForce < activation.newest && activation.blockedBy === undefined;
+    if (members.length > 1 || (machineVersion.inForce >= machineVersion.newest && !isActivationDue)) return;
     const options = { timeoutMs: VERSION_WAIT_MS, ...(signal === undefined ? {} : { signal }) };
     try {
       await group.when.reaches('applied', applied.index + 1, options);

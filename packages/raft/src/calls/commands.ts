@@ -67,6 +67,13 @@ interface Preparation extends Pick<CommandPreparer<unknown>, 'wants' | 'slowComm
   readonly defersAll?: boolean;
   /** Receives each command that has reached {@link MAX_LOST_LEADERS}. */
   reportAbandoned?(command: Uint8Array): void;
+  /** Returns true while the form of a command depends on a switch that is unknown or due. */
+  awaitsSwitch?(): boolean;
+  /**
+   * Returns a command that has waited for a switch in the form that every possible leader reads.
+   * @throws SmaltiError if it has no such form.
+   */
+  toOutgoing?(command: Uint8Array): Uint8Array;
 }
 
 /** Creates a caller's error from its command's outcome and id. */
@@ -95,6 +102,8 @@ export class Commands implements PendingCommands {
   readonly #handleOrder: HandleOrder | null;
   readonly #pending = new InFlightMap<number, Request>();
   #queue: Request[] = [];
+  /** These requests wait for a switch, in call order. They have no sequence numbers yet. */
+  #unconverted: Request[] = [];
   #sweepAtLength = SWEEP_THRESHOLD;
   readonly #sessions = new OpenSessions();
   readonly #closeRequests = new Map<SessionKey, Request>();
@@ -167,6 +176,16 @@ export class Commands implements PendingCommands {
     );
   }
 
+  /**
+   * True if a new command must be passed to {@link send} unconverted, because it has to wait for a switch.
+   */
+  get awaitsSwitch(): boolean {
+    return (
+      this.#unconverted.length > 0 ||
+      /* mark: command-awaits-switch */ this.#preparer?.awaitsSwitch?.() === true
+    );
+  }
+
   // Calls
 
   /**
@@ -190,11 +209,8 @@ export class Commands implements PendingCommands {
     const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
     this.#admission.admit(calls?.pending ?? null, bytes, inMs);
     const request = this.#addRequest(commands, kind, calls, bytes, settle);
-    if (only !== undefined && (only.length > limits.maxCommandBytes || this.#preparer?.wants(only))) {
-      request.unprepared = true;
-      this.#unpreparedCount += 1;
-    }
-    if (this.#handleOrder?.holds(request) !== true) this.#enqueue(request);
+    if (this.awaitsSwitch) this.#holdForSwitch(request);
+    else this.#accept(request);
     if (!this.#hasSentThisTurn) this.#wake();
     request.deadline =
       timeoutMs === undefined ? this.#defaultDeadline : this.#deadlines.deadlineAfter(timeoutMs);
@@ -204,6 +220,43 @@ export class Commands implements PendingCommands {
       );
     }
     return request;
+  }
+
+  #accept(request: Request): void {
+    const { commands, kind } = request;
+    const only = commands.length === 1 && kind.type !== 'feed' ? commands[0] : undefined;
+    const { maxCommandBytes } = this.#context.limits;
+    if (only !== undefined && (only.length > maxCommandBytes || this.#preparer?.wants(only))) {
+      request.unprepared = true;
+      this.#unpreparedCount += 1;
+    }
+    if (this.#handleOrder?.holds(request) !== true) this.#enqueue(request);
+  }
+
+  #holdForSwitch(request: Request): void {
+    // Admission bounds only the pending requests, so drop those that have timed out meanwhile.
+    if (this.#unconverted.length > 2 * this.#pending.size)
+      this.#unconverted = this.#unconverted.filter(({ state }) => state !== 'done');
+    this.#unconverted.push(request);
+  }
+
+  /** Converts and queues the requests that have waited for a switch, once it has settled. */
+  releaseIfSettled(): void {
+    const preparer = this.#preparer;
+    if (this.#unconverted.length === 0 || preparer?.awaitsSwitch?.()) return;
+    // A failed request calls its caller, whose next request must stay behind the others.
+    for (const request of this.#unconverted) {
+      if (request.state === 'done') continue;
+      try {
+        request.commands = request.commands.map((each) => preparer?.toOutgoing?.(each) ?? each);
+      } catch (error) {
+        this.fail(request, error as SmaltiError);
+        continue;
+      }
+      this.#accept(request);
+    }
+    this.#unconverted = [];
+    this.#context.wake();
   }
 
   #wake(): void {

@@ -310,7 +310,8 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (!Array.isArray(commands))
         throw callError('BAD_OPTION', 'the commands must be an array', 'not-applied');
       const kind = feed ? FEED_KIND : chooseRequestKind(options);
-      const bytes = commands.map((command) => encodeCommand(port.machine.commands, command, port.service));
+      const service = port.commands.awaitsSwitch ? undefined : port.service;
+      const bytes = commands.map((command) => encodeCommand(port.machine.commands, command, service));
       port.commands.send(bytes, kind, this.#calls, options, settle);
     } catch (error) {
       port.platform.scheduler.endOfTurn(() => settle(error as SmaltiError, null));

@@ -152,6 +152,7 @@ export class MessageRouter implements BondEvents {
       else if (body.type === 'presence') {
         this.#group.presences.received(bond, body);
         this.#group.replica?.stalls.update(keyOfBond(bond));
+        if (this.#group.commands.awaitsSwitch) this.#group.wake();
         ownCluster.check();
       } else if (body.type === 'question' || body.type === 'question-reply')
         this.#group.questions.receive(bond, body);

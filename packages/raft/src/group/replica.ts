@@ -29,6 +29,7 @@ import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
 import { recordInitialItems } from '../machine/machine-calls.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
+import { Switches } from '../machine/switches.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
 import { CrowdingWatch } from '../members/crowding-watch.ts';
@@ -65,6 +66,7 @@ export class Replica implements ReplicaComponents {
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
   readonly activator: Activator;
+  readonly switches: Switches;
   readonly work: ReplicaWork;
   readonly stallDetector: StallDetector;
   readonly commitWatch: CommitWatch;
@@ -102,6 +104,7 @@ export class Replica implements ReplicaComponents {
     this.ancestry = this.#makeAncestryKeeper(identity);
     this.#versionRaiser = new VersionRaiser(group, this.applier.version, this.#reports, this.#retry);
     this.activator = this.#makeActivator(restored);
+    this.switches = this.#makeSwitches();
     this.skips = new CommandSkipper(this.#skipsInLog, group, this.applier, this.#reports, (what) => {
       const { entry, by, reason } = what;
       group.note('warn', `the command in entry ${entry.index} is skipped, as requested on ${by}: ${reason}`);
@@ -199,6 +202,22 @@ export class Replica implements ReplicaComponents {
       bonds: group.bonds,
       reports: this.#reports,
       retry: this.#retry,
+    });
+  }
+
+  #makeSwitches(): Switches {
+    const group = this.#group;
+    return new Switches({
+      context: group,
+      applier: this.applier,
+      activator: this.activator,
+      versionRaiser: this.#versionRaiser,
+      reports: this.#reports,
+      presences: group.presences,
+      bonds: group.bonds,
+      retry: this.#retry,
+      isOnline: () => group.nodeState.online,
+      reportWaitMs: group.options.timing.electionMaxMs,
     });
   }
 
@@ -491,6 +510,7 @@ export class Replica implements ReplicaComponents {
     }
     this.#replayLag?.poll(clock.now());
     this.#group.presences.setActivation(/* mark: stored-activation */ this.activator.stored);
+    this.switches.poll();
     this.stallDetector.poll();
     this.stalls.poll();
     this.crowding.poll();

@@ -14,7 +14,11 @@ import type { GroupComponents } from './components.ts';
 /** The fields of a {@link GroupStatus} that a server reads for every frame to a client. */
 export interface BriefStatus extends Pick<GroupStatus, 'applied' | 'stall'> {
   readonly machineVersion: { readonly inForce: number };
-  readonly activation: { readonly inForce: number };
+  /**
+   * `isSettled` is false while the activation or the machine version is unknown to this node, or about to
+   * rise.
+   */
+  readonly activation: { readonly inForce: number; readonly isSettled: boolean };
   readonly checkpoints: { readonly diverged: string | null } | null;
 }
 
@@ -24,7 +28,10 @@ export function collectBriefStatus(group: GroupComponents): Required<BriefStatus
     applied: group.applied(),
     stall: health.isEnded ? null : (replica?.stallDetector.stall ?? null),
     machineVersion: { inForce: replica?.applier.version.current ?? 1 },
-    activation: { inForce: replica?.applier.activation ?? 0 },
+    activation: {
+      inForce: replica?.applier.activation ?? 0,
+      isSettled: replica?.switches.areSettled ?? false,
+    },
     checkpoints: replica?.checkpoints == null ? null : { diverged: replica.checkpoints.quarantineMessage },
   };
 }

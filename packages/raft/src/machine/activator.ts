@@ -66,10 +66,20 @@ export class Activator {
   /** Leader only: returns the nodes that delay the activation, because they are older, absent or loading. */
   blockers(): PeerId[] {
     if (!this.#isPending) return [];
+    const invitees = /* mark: activation-invitees */ this.#deps.invitees();
+    return [...new Set([...this.unreadyMembers().map(memberId), ...invitees])];
+  }
+
+  /** Leader only: returns the other members that have not reported with the newest protocol. */
+  unreadyMembers(): MemberKey[] {
     const { self, consensus } = this.#deps.context;
     const members = /* mark: activation-members */ membersOf(consensus.configuration);
-    const unready = members.map(keyOf).filter((key) => key !== self && !this.#isReady(key));
-    return [...new Set([...unready.map(memberId), .../* mark: activation-invitees */ this.#deps.invitees()])];
+    return members.map(keyOf).filter((key) => key !== self && !this.#isReady(key));
+  }
+
+  /** True while a restored node has yet to add listed peers, which may run an older release. */
+  get hasInvitees(): boolean {
+    return this.#deps.invitees().length > 0;
   }
 
   get #isPending(): boolean {

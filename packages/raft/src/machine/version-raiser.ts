@@ -34,6 +34,14 @@ export class VersionRaiser {
     this.#retry = again;
   }
 
+  /** Leader only: true while a higher version is proposed but not applied, or could not be proposed. */
+  get isRaising(): boolean {
+    const written = this.#pendingEntry;
+    if (written?.term === this.#context.consensus.term && written.index > this.#context.applied().index)
+      return true;
+    return this.#newestCommonVersion() > this.#version.current;
+  }
+
   /** Called at the end of each event loop turn. */
   poll(): void {
     const context = this.#context;

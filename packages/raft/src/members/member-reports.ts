@@ -43,6 +43,8 @@ export class MemberReports {
    * after its request.
    */
   requestedIndex = 0;
+  /** The highest machine version in any report so far. */
+  highestMachineVersion = 0;
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
   readonly #intervalMs: number;
   #lastRecipient: MemberKey | null = null;
@@ -109,6 +111,7 @@ export class MemberReports {
     this.#forgetOtherTerms();
     this.#receivedReports.set(from, { report, isCurrent: true });
     this.requestedIndex = Math.max(this.requestedIndex, report.requested ?? 0);
+    this.highestMachineVersion = Math.max(this.highestMachineVersion, report.machine);
   }
 
   /** Drops a member's report. */

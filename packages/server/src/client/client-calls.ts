@@ -323,6 +323,13 @@ export class ClientCalls {
     if ((this.#serviceQueries?.heldReplies ?? 0) >= MAX_HELD_REPLIES) return false;
     if (write.fill)
       return this.#consumeSequence(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
+    const now = clock.now();
+    if (/* mark: client-awaits-switch */ this.#awaitsSwitch) {
+      if (now < arrivedAt + ACTIVATION_WAIT_MS) return false;
+      const text = 'this node does not know yet which version of the service is in force: try again';
+      this.#failWrite(id, as, new SmaltiError('OFFLINE', text, { outcome: 'not-applied', retryable: true }));
+      return true;
+    }
     let command: unknown;
     let bytes: number;
     try {
@@ -330,7 +337,6 @@ export class ClientCalls {
     } catch (error) {
       return this.#consumeSequence(id, as, toCallError(error));
     }
-    const now = clock.now();
     const { isLimited } = tenant;
     const verdict = this.#window.admit({
       command,
@@ -361,6 +367,14 @@ export class ClientCalls {
       { as, through: write.through, first: /* mark: write-is-first */ write.first },
     );
     return true;
+  }
+
+  /**
+   * True while a service's command could lose its caller in a form that the group has left, or is leaving.
+   */
+  get #awaitsSwitch(): boolean {
+    const { serviceHooks, group } = this.#context;
+    return serviceHooks?.logsWrites === false && !group.briefStatus().activation.isSettled;
   }
 
   /** Replies to a command of a service after the earlier calls, and after the client's stores show it. */

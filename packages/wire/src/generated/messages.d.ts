@@ -410,6 +410,12 @@ export namespace smalti {
                 /** Presence loading. */
                 loading: boolean;
 
+                /** Presence settledActivation. */
+                settledActivation: number;
+
+                /** Presence settledVersion. */
+                settledVersion: number;
+
                 /**
                  * Creates a new Presence instance using the specified properties.
                  * @param [properties] Properties to set
@@ -462,6 +468,12 @@ export namespace smalti {
 
                     /** Presence loading */
                     loading?: (boolean|null);
+
+                    /** Presence settledActivation */
+                    settledActivation?: (number|null);
+
+                    /** Presence settledVersion */
+                    settledVersion?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -349,6 +349,8 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         stalled: raw.stalled || undefined,
         applied: (raw.applied || undefined) as Index | undefined,
         loading: raw.loading || undefined,
+        settledActivation: raw.settledActivation || undefined,
+        settledVersion: raw.settledVersion || undefined,
       };
     }
     case 'topicBatch': {
@@ -476,6 +478,12 @@ export interface Presence {
   readonly applied?: Index | undefined;
   /** With `stalled`: true if the sender is starting, and has no state yet. */
   readonly loading?: boolean | undefined;
+  /**
+   * Since version 7, from a leader whose group is below a member's newest activation or machine version: the values at which the
+   * group stays for now. Both are 0 while a switch is due.
+   */
+  readonly settledActivation?: number | undefined;
+  readonly settledVersion?: number | undefined;
 }
 
 /** Since version 3: published messages and changes of the sender's subscribers, on the bulk lane. None is sent before a TopicAck has arrived. */

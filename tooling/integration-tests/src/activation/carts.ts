@@ -1,4 +1,4 @@
-/** A machine whose commands make the mistakes that the activation refuses, and a model of its results. */
+/** A machine whose commands make the mistakes that activation 6 refuses, and a model of its results. */
 import { defineMachine, defineService, type MachineMap, mapOf } from '@smalti/machine';
 
 type State = { readonly rows: MachineMap<{ count: number }> };
@@ -38,8 +38,8 @@ export const cartsService = defineService({ ...DECLARATION, version: 2, logWrite
 type Rows = ReadonlyMap<string, { count: number } | undefined>;
 
 /** Returns the rows after a command, or null if the command is rejected. */
-export function applyToModel(before: Rows, name: string, key: string, isActivated: boolean): Rows | null {
-  if (isActivated && name !== 'add') return null;
+export function applyToModel(before: Rows, name: string, key: string, activation: number): Rows | null {
+  if (activation >= 6 && name !== 'add') return null;
   const rows = new Map(before).set(key, { count: (before.get(key)?.count ?? 0) + 1 });
   if (name === 'empty') rows.clear();
   if (name === 'claim') rows.set(key, { count: 100 });

@@ -7,42 +7,15 @@ const scenario = (name: ScenarioName) => async (seed: number) =>
 const values = (switches: boolean) => async (seed: number) =>
   void (await (await import('./values-scenario.ts')).upgradeValues(seed, switches));
 
+const newGroup = async (seed: number) =>
+  void (await (await import('./values-scenario.ts')).startSwitched(seed));
+
 /** Bugs in the activation, by the scenario that must find them. */
 export const BUGS: readonly Bug[] = [
-  ...bugsFor(values(false), /release 0.8.0 cannot read/, {
-    'rows-are-ordered-early': {
-      what: 'A row keeps the order of its keys before the activation',
-      marks: { 'row-order': 'true' },
-    },
-    'results-are-ordered-early': {
-      what: 'A logged result keeps the order of its keys before the activation',
-      marks: { 'result-order': 'true' },
-    },
-    'task-inputs-are-ordered-early': {
-      what: "A task's input keeps the order of its keys before the activation",
-      marks: { 'task-input-order': 'true' },
-    },
-    'older-leader-gets-unsorted-input': {
-      what: 'A follower forwards unsorted keys to a leader of the older release',
-      marks: { 'leader-protocol': '6' },
-    },
-    'numeric-keys-change-sorted-bytes': {
-      what: 'A replica encodes a sorted result with the keys 9 and 10 as other bytes',
-      marks: { 'sorts-index-keys': 'false' },
-    },
-    'duplicate-has-details-early': {
-      what: 'A duplicate is logged with its details before the activation',
-      marks: { 'duplicate-details': 'true' },
-    },
-    'forwarded-inputs-stay-sorted': {
-      what: 'A follower sorts inputs for an upgraded leader',
-      marks: { 'leader-protocol': '0' },
-      symptom: /has lost the order/,
-    },
+  ...bugsFor(values(false), /gives a unique index bytes/, {
     'changed-bytes-pass-a-unique-index': {
       what: 'A unique index checks only the writes that change its entry, although all bytes have the same one',
       marks: { 'checks-comparable': '(index.isUnique && before !== after)' },
-      symptom: /gives a unique index bytes/,
     },
     'duplicate-names-its-rows': {
       what: "A duplicate's message has the keys that only the leader's log may have",
@@ -50,23 +23,52 @@ export const BUGS: readonly Bug[] = [
       symptom: /names a row/,
     },
   }),
-  ...bugsFor(values(true), /release 0.8.0 cannot read/, {
+  ...bugsFor(values(true), /defineMachine stores other bytes/, {
+    'numeric-keys-change-sorted-bytes': {
+      what: 'A replica encodes a sorted result with the keys 9 and 10 as other bytes',
+      marks: { 'sorts-index-keys': 'false' },
+    },
+    'form-is-chosen-before-the-replay': {
+      what: 'A node that has not applied the switch sends the form of defineMachine at once',
+      marks: { 'command-awaits-switch': 'false' },
+      symptom: /has lost the order/,
+    },
     'replicated-result-keeps-its-order': {
       what: "A service stores the result of a command of defineMachine in the handler's order",
       marks: { 'sorts-replicated-result': 'result' },
     },
   }),
+  ...bugsFor(newGroup, /has lost the order|has the form of defineMachine/, {
+    'new-group-does-not-await-reports': {
+      what: 'A new leader takes a member that has not reported for an older one',
+      marks: { 'switch-awaits-reports': 'false' },
+    },
+  }),
+  ...bugsFor(
+    scenario('a leader logs the base activation before its first command, although a member is absent'),
+    /without an activation|wrong activation|did not/,
+    {
+      'base-activation-waits-for-members': {
+        what: 'A leader logs no activation while a member is absent',
+        marks: { 'base-activation': 'false' },
+      },
+    },
+  ),
   ...bugsFor(
     scenario('no replica differs in a rolling upgrade with rollbacks, on replay, or after a recovery'),
     /in the model/,
     {
       'refuses-before-the-activation': {
-        what: 'An upgraded replica rejects a mistake that the older ones ignore',
-        marks: { 'refuses-from-activation': 'true' },
+        what: 'A replica rejects a mistake in a command from before activation 6',
+        marks: { 'refuses-from-activation': '0' },
+      },
+      'rule-starts-at-the-newest-activation': {
+        what: 'A rule of activation 6 starts only at activation 7',
+        marks: { 'refuses-from-activation': '7' },
       },
       'replay-uses-new-rules': {
         what: 'Commands get the activation of the release, not that of their position in the log',
-        marks: { 'context-activation': '6' },
+        marks: { 'context-activation': '7' },
       },
       'checkpoint-lacks-activation': {
         what: 'A checkpoint does not record the activation',
@@ -78,18 +80,18 @@ export const BUGS: readonly Bug[] = [
       },
       'activation-ignores-protocol': {
         what: 'The leader logs the activation as soon as all members are connected',
-        marks: { 'activation-protocol': '6' },
+        marks: { 'activation-protocol': '7' },
         symptom: /is not upgraded/,
       },
     },
   ),
   ...bugsFor(
-    scenario('a new group begins with the activation only if all its founders are upgraded'),
+    scenario('a new group begins with the newest activation only if all its founders are upgraded'),
     /left out|in the model/,
     {
       'genesis-ignores-older-founder': {
         what: 'A founder activates a group whose other founder runs the older release',
-        marks: { 'founders-protocol': '6' },
+        marks: { 'founders-protocol': '7' },
       },
       'recovery-drops-activation': {
         what: 'The genesis entry of a recovered cluster lacks the activation of the old one',

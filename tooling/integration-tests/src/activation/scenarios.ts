@@ -50,6 +50,7 @@ async function checkRefused(cluster: UpgradingCluster, id: string, by: readonly 
 export const SCENARIOS = {
   'no replica differs in a rolling upgrade with rollbacks, on replay, or after a recovery': async (seed) => {
     const cluster = await startOld(seed, seed % 2 === 0 ? 4 : 3, seed % 3 === 0 ? NO_CHECKPOINTS : undefined);
+    await cluster.restartFromUnactivatedLog(15);
     const { random } = cluster.sim;
     while (cluster.oldIds.size > 0) {
       await cluster.load(20);
@@ -70,18 +71,31 @@ export const SCENARIOS = {
     return cluster;
   },
 
-  'a new group begins with the activation only if all its founders are upgraded': async (seed) => {
+  'a leader logs the base activation before its first command, although a member is absent': async (seed) => {
+    const cluster = await new UpgradingCluster(seed, 3, NO_CHECKPOINTS).ready();
+    await cluster.restartFromUnactivatedLog(15, ['n3']);
+    await cluster.load(60);
+    await settle(cluster);
+    check(cluster.activationOf('n1') === 6, 'the group has the wrong activation');
+    await cluster.boot('n3');
+    await cluster.untilActivated();
+    await cluster.load(10);
+    await settle(cluster);
+    return cluster;
+  },
+
+  'a new group begins with the newest activation only if all its founders are upgraded': async (seed) => {
     const cluster = new UpgradingCluster(seed, 3, NO_CHECKPOINTS);
-    cluster.beginsActivated = seed % 2 === 0;
-    if (!cluster.beginsActivated) cluster.oldIds.add('n3');
+    if (seed % 2 === 0) cluster.firstActivation = 7;
+    else cluster.oldIds.add('n3');
     await cluster.start();
     await cluster.sim.runFor(3_000);
     await cluster.load(30);
     const { bonds, activation } = (await cluster.untilLeader()).group.status();
     check(bonds.length === 2, 'a founder was left out');
-    check(activation.inForce === (cluster.beginsActivated ? 6 : 0), 'the group has the wrong activation');
+    check(activation.inForce === cluster.firstActivation, 'the group has the wrong activation');
     await settle(cluster);
-    if (cluster.beginsActivated) await cluster.recover('n1');
+    if (cluster.oldIds.size === 0) await cluster.recover('n1');
     await cluster.load(10);
     return cluster;
   },
@@ -97,7 +111,7 @@ export const SCENARIOS = {
     dropMessages(cluster, 'checkpoint-report');
     await cluster.restartAs('n4', 'new');
     await settle(cluster);
-    check(cluster.activationOf('n1') === 0, 'the activation has not waited for a report');
+    check(cluster.activationOf('n1') === 6, 'the activation has not waited for a report');
     dropMessages(cluster);
     await cluster.restartAs('n4', 'new');
     await cluster.untilActivated();
@@ -139,7 +153,7 @@ export const SCENARIOS = {
     await settle(cluster);
     await cluster.recover('n1', ['n2', 'n3']);
     await settle(cluster);
-    check(cluster.activationOf('n1') === 0, 'the recovered node has locked its older peers out');
+    check(cluster.activationOf('n1') === 6, 'the recovered node has locked its older peers out');
     for (const id of ['n2', 'n3']) await cluster.boot(id);
     await cluster.until('all are voters', () => cluster.running.every(({ group }) => group.status().voter));
     await cluster.load(30);

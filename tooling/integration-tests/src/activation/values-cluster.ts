@@ -1,6 +1,5 @@
 import { autoSync } from '@smalti/auto-sync';
 import { type ApplyContext, compareBytes, RejectCommand } from '@smalti/core';
-import { serviceOf } from '@smalti/core-internal';
 import { logReplay } from '@smalti/log-replay';
 import {
   type DefinedMachine,
@@ -65,34 +64,36 @@ function hasSortedKeys(bytes: Uint8Array): boolean {
 }
 
 /**
- * A cluster of a service whose nodes run either today's release or a stand-in for 0.8.0, which offers peer
- * protocol 5. Everything that the stand-in could read must have sorted keys, and everything after the
- * activation must have the caller's order. A unique index must admit no bytes, and name no row.
+ * A cluster whose nodes run either the older or the newer code of a service. A command of `defineMachine`
+ * must have a result with sorted keys, and a command of a service must keep the caller's order. A unique
+ * index must admit no bytes, and name no row.
  */
 export class ValuesCluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedMachine> {
   /** The kinds of events that have occurred. */
   readonly seen = new Set<string>();
   /**
-   * If true, the stand-in runs `defineMachine`, so every replica runs the handlers until all are upgraded.
+   * If true, the older code uses `defineMachine`, so every replica runs the handlers until all are upgraded.
    */
   readonly #switches: boolean;
   readonly #problems: string[] = [];
-  /** The entries after this log index must keep the order. Earlier tasks may have been stored sorted. */
-  orderedAfter = Number.POSITIVE_INFINITY;
+  /** The nodes that run the older code from their next start. */
+  readonly oldIds = new Set(this.ids);
+  /** No entry after this log index may come from a call in the form of `defineMachine`. */
+  switchedAfter: number;
   #bootingId = '';
 
   constructor(seed: number, switches: boolean) {
     super({
       seed,
       size: 3,
-      tap: {},
       join: { timing: { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 } },
       sync: () => [autoSync([snapshotSync(), logReplay()])],
-      checkpoints: { everyEntries: 20, keepBytes: 0 },
-      machine: () => this.#createMachine(this.tap.oldProtocolNodes.has(this.#bootingId)),
+      // Without a checkpoint, a restarted node knows nothing of the switch.
+      checkpoints: { everyEntries: seed % 2 === 0 ? 20 : 1_000_000, keepBytes: 0 },
+      machine: () => this.#createMachine(this.oldIds.has(this.#bootingId)),
     });
     this.#switches = switches;
-    for (const id of this.ids) this.tap.oldProtocolNodes.add(id);
+    this.switchedAfter = switches ? Number.POSITIVE_INFINITY : 0;
   }
 
   override launch(id: string, join: JoinExtras = {}, address = id) {
@@ -103,8 +104,8 @@ export class ValuesCluster extends SimCluster<MachineCommand, MachineQuery, unkn
   /** The node sends a command before it has applied its log. */
   async restartAs(id: string, release: 'old' | 'new'): Promise<void> {
     this.crash(id);
-    if (release === 'old') this.tap.oldProtocolNodes.add(id);
-    else this.tap.oldProtocolNodes.delete(id);
+    if (release === 'old') this.oldIds.add(id);
+    else this.oldIds.delete(id);
     (await this.boot(id)).group.submit(this.#drawCommand(id), () => {});
   }
 
@@ -121,7 +122,7 @@ export class ValuesCluster extends SimCluster<MachineCommand, MachineQuery, unkn
 
   #drawCommand(id: string): MachineCommand {
     const { random } = this.sim;
-    const isOld = this.tap.oldProtocolNodes.has(id);
+    const isOld = this.oldIds.has(id);
     const drawn = Object.fromEntries(KEYS.map(() => [random.pick(KEYS), 1]));
     const value = isOld ? (valueCodec.decode(valueCodec.encode(drawn)) as object) : drawn;
     const sample = isOld ? { json: JSON.stringify(value), value } : { value, json: JSON.stringify(value) };
@@ -136,15 +137,6 @@ export class ValuesCluster extends SimCluster<MachineCommand, MachineQuery, unkn
   #createMachine(isOld: boolean): DefinedMachine {
     const [older, newer] = this.#switches ? [baseMachine, switchingService] : [oldService, newService];
     const machine = isOld ? older() : newer();
-    const hooks = serviceOf(machine);
-    if (isOld && hooks !== undefined) {
-      const prepare = hooks.prepare.bind(hooks);
-      hooks.prepare = (calls, maxBytes) => {
-        for (const { command } of calls)
-          this.#checkSorted('a forwarded input', machine.commands.decode(command).input);
-        return prepare(calls, maxBytes);
-      };
-    }
     const apply = machine.apply.bind(machine);
     machine.apply = (command, context) => {
       try {
@@ -152,18 +144,14 @@ export class ValuesCluster extends SimCluster<MachineCommand, MachineQuery, unkn
         this.#checkEntry(command, machine.results.encode(result), context);
         return result;
       } catch (error) {
-        if (error instanceof RejectCommand) this.#checkRejection(error, context);
+        if (error instanceof RejectCommand) this.#checkRejection(error);
         throw error;
       }
     };
     return machine;
   }
 
-  #checkSorted(subject: string, bytes: Uint8Array): void {
-    if (!hasSortedKeys(bytes)) this.#problems.push(`release 0.8.0 cannot read ${subject}`);
-  }
-
-  #checkEntry({ keys }: Logged, result: Uint8Array, { activation, at }: ApplyContext): void {
+  #checkEntry({ keys }: Logged, result: Uint8Array, { at }: ApplyContext): void {
     const values: [subject: string, bytes: Uint8Array][] = [['a result', result]];
     for (const [key, stored] of keys ?? []) {
       if (stored === undefined) continue;
@@ -173,11 +161,12 @@ export class ValuesCluster extends SimCluster<MachineCommand, MachineQuery, unkn
         for (const field of Object.values(orderedValueCodec.decode(row) as object))
           if (field instanceof Uint8Array) values.push(["a task's input", field]);
     }
-    const mustSort = !activation || keys === undefined;
-    for (const [subject, bytes] of values) {
-      if (mustSort) this.#checkSorted(`${subject} of entry ${at.index}`, bytes);
-      else if (at.index > this.orderedAfter) this.#checkOrder(subject, bytes);
-    }
+    const isSwitched = at.index > this.switchedAfter;
+    if (keys === undefined && isSwitched)
+      this.#problems.push(`entry ${at.index} has the form of defineMachine`);
+    if (keys === undefined && !hasSortedKeys(result))
+      this.#problems.push(`defineMachine stores other bytes for the result of entry ${at.index}`);
+    if (isSwitched) for (const [subject, bytes] of values) this.#checkOrder(subject, bytes);
     if (valueCodec.encode(true)[0] === result[0] && keys?.some(([key]) => key.includes(SECRET)))
       this.#problems.push(`entry ${at.index} gives a unique index bytes`);
   }
@@ -185,16 +174,12 @@ export class ValuesCluster extends SimCluster<MachineCommand, MachineQuery, unkn
   #checkOrder(subject: string, bytes: Uint8Array): void {
     if (!hasSortedKeys(bytes)) this.seen.add(`${subject} with its own order`);
     const { value, json } = Object(orderedValueCodec.decode(bytes)) as Partial<Sample>;
-    // A member that has just started may not know of the switch yet, and then sends the form of
-    // `defineMachine`.
-    if (json === undefined || this.#switches) return;
-    if (JSON.stringify(value) !== json) this.#problems.push(`${subject} has lost the order of ${json}`);
+    if (json !== undefined && JSON.stringify(value) !== json)
+      this.#problems.push(`${subject} has lost the order of ${json}`);
   }
 
-  #checkRejection({ reason, message }: RejectCommand, { activation }: ApplyContext): void {
+  #checkRejection({ reason, message }: RejectCommand): void {
     this.seen.add(reason);
     if (message.includes(SECRET)) this.#problems.push(`a rejection names a row: ${message}`);
-    if (!activation && message.includes('\n'))
-      this.#problems.push('release 0.8.0 cannot read the details of a rejection');
   }
 }

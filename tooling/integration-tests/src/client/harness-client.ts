@@ -145,7 +145,7 @@ function adaptToGroup({ client, machine, version }: HarnessMember): ClientContex
     cluster: client.cluster?.() ?? '0'.repeat(32),
     applied: applied(),
     machineVersion: { inForce: version?.() ?? machine.version },
-    activation: { inForce: NEWEST_ACTIVATION },
+    activation: { inForce: NEWEST_ACTIVATION, isSettled: true },
   });
   const group = {
     handle: () => handle,
