@@ -7,7 +7,8 @@ import { badOption } from '../calls/option-checks.ts';
 import type { Condition, Placed } from '../calls/results.ts';
 import type { Job } from '../jobs/worker/job.ts';
 import { withSharedRuns } from './batch-puts.ts';
-import { type InTransaction, isUnsupported, isWrite } from './in-transaction.ts';
+import { checkConditionalWrites } from './conditional-writes.ts';
+import { type InTransaction, isRemoval, isUnsupported, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
 
 /** The `tx` that a transaction's function receives. */
@@ -20,6 +21,11 @@ export interface Transaction {
    * read a queue. Locks, topics and rate limiters cannot take part. `increment` needs a collection without a
    * `schema`. An unsupported method fails with `BAD_OPTION`, and so does a call with its own `signal` or
    * `timeoutMs`.
+   *
+   * Writes have no result, so two kinds of write need a read before them, and fail with `BAD_OPTION` without
+   * it. A map's write with the option `if`, and `set` of a once, need a `get` which shows that they will not
+   * be skipped. `pop`, `popFront`, `popMin`, `popMax` and `remove` do not return their item, and need a read
+   * of their collection, such as `get(0)` or `min()`.
    *
    * @throws SmaltiError `BAD_OPTION` if the object cannot take part, or comes from another member or client.
    */
@@ -55,6 +61,7 @@ export interface WrittenStep {
  */
 interface WriteCall {
   readonly what: string;
+  readonly method: PropertyKey;
   readonly steps: readonly KvStep[];
   readonly failure: Promise<{ readonly error: unknown } | null>;
 }
@@ -78,6 +85,8 @@ export class Attempt implements Transaction {
   readonly #jobs: Job<unknown>[] = [];
   /** The reads in flight. */
   readonly #pendingReads = new Set<string>();
+  /** The collections that were read, by their names in messages. */
+  readonly #readCollections = new Set<string>();
   #isFinished = false;
 
   /**
@@ -114,7 +123,8 @@ export class Attempt implements Transaction {
     this.#jobs.push(job);
     // Acknowledge the job first. Otherwise a job that this transaction puts could be dropped as a duplicate
     // of the acknowledged job.
-    this.#writeCalls.unshift({ what, steps: [job.endingWith(result)], failure: Promise.resolve(null) });
+    const steps = [job.endingWith(result)];
+    this.#writeCalls.unshift({ what, method: 'done', steps, failure: Promise.resolve(null) });
   }
 
   /**
@@ -132,6 +142,7 @@ export class Attempt implements Transaction {
       const failed = await failure;
       if (failed !== null) throw failed.error;
     }
+    checkConditionalWrites(this.#writeCalls, this.read);
     const written = this.#writeCalls.flatMap(({ what, steps }) => steps.map((step) => ({ what, step })));
     return withSharedRuns(written, this.#jobs);
   }
@@ -167,15 +178,17 @@ export class Attempt implements Transaction {
     if (!isWrite(name)) {
       if (this.#writeCalls.length > 0)
         throw usageError(`${what} comes after a write: a transaction must do all its reads first`);
+      this.#readCollections.add(where);
       return this.#trackRead(what, call(this.#createReadBackend(what)));
     }
+    if (isRemoval(name) && !this.#readCollections.has(where)) throw lostItemError(what);
     const steps: KvStep[] = [];
     const failure = Promise.resolve(call(createWriteBackend(what, steps, this.#client))).then(
       () => null,
       (error: unknown) => ({ error }),
     );
-    this.#writeCalls.push({ what, steps, failure });
-    return undefined;
+    this.#writeCalls.push({ what, method: name, steps, failure });
+    return isRemoval(name) ? missingItem(what) : undefined;
   }
 
   /**
@@ -304,6 +317,23 @@ function refuseCallOptions(what: string, options: CallOptions | undefined): void
 
 function unsupportedError(what: string, remedy = 'use it before or after the transaction'): SmaltiError {
   return usageError(`${what} is not supported in a transaction: ${remedy}`);
+}
+
+/**
+ * Stands in for the result of a removal, so that a program cannot mistake it for that of an empty collection.
+ */
+function missingItem(what: string): object {
+  return {
+    get value(): never {
+      throw lostItemError(what);
+    },
+  };
+}
+
+function lostItemError(what: string): SmaltiError {
+  return usageError(
+    `${what} cannot return its item in a transaction: read the item first, with tx.on(vec).get(index), or with min() or max() of a priority queue, and ignore the result of the removal`,
+  );
 }
 
 function finishedError(what: string): SmaltiError {

@@ -1,5 +1,9 @@
+/** The methods that remove an item and return it. */
+const REMOVAL_METHODS = ['pop', 'popFront', 'popMax', 'popMin', 'remove'] as const;
+
 /** The methods that write. A transaction applies them together at its end. */
 const WRITE_METHODS = [
+  ...REMOVAL_METHODS,
   'add',
   'cancel',
   'clear',
@@ -9,15 +13,10 @@ const WRITE_METHODS = [
   'extend',
   'increment',
   'insert',
-  'pop',
-  'popFront',
-  'popMax',
-  'popMin',
   'push',
   'pushFront',
   'put',
   'putAll',
-  'remove',
   'retry',
   'set',
   'swap',
@@ -69,10 +68,15 @@ export type InTransaction<C> = {
 };
 
 const writeMethods: ReadonlySet<PropertyKey> = new Set(WRITE_METHODS);
+const removalMethods: ReadonlySet<PropertyKey> = new Set(REMOVAL_METHODS);
 const unsupportedMembers: ReadonlySet<PropertyKey> = new Set(UNSUPPORTED_MEMBERS);
 
 export function isWrite(name: PropertyKey): boolean {
   return writeMethods.has(name);
+}
+
+export function isRemoval(name: PropertyKey): boolean {
+  return removalMethods.has(name);
 }
 
 export function isUnsupported(name: PropertyKey): boolean {

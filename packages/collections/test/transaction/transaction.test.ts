@@ -30,7 +30,7 @@ describe('a transaction', () => {
       tx.on(tags).add(['new']);
       tx.on(places).set('ada', 3, null);
       tx.on(collections.cell('last')).set('ada');
-      tx.on(collections.once('first')).set('ada');
+      tx.on(collections.cell('first')).set('ada');
       tx.on(orders).extend([]);
     });
     expect([done, log.length]).toEqual([{ at: 1, applied: true }, 1]);
