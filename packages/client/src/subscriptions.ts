@@ -201,7 +201,7 @@ export class RemoteFeed implements Feed, Subscription {
     async function* pages(): AsyncIterable<KvResult> {
       yield* results();
     }
-    return { at: content.at, identity: content, pages, results };
+    return { at: content.at, pages, results };
   }
 
   close(): void {

@@ -202,11 +202,10 @@ export class LocalFeed implements Feed {
 
   content(): FeedContent {
     const source = this.#source;
-    const { key, content } = this.#request;
+    const { content } = this.#request;
     this.#cursor = this.#changes.place;
     return {
       at: source.applied(),
-      identity: this.#changes.stateOf(key),
       async *pages() {
         yield* source.peekPages?.(content) ?? [source.peek(content)];
       },

@@ -142,8 +142,6 @@ export interface Feed {
 
 export interface FeedContent {
   readonly at: number;
-  /** Identifies this content. Readers that get the same `identity` object have the same content. */
-  readonly identity: object;
   /** Yields the content in pages. Call this method immediately after getting the content, or not at all. */
   pages(): AsyncIterable<KvResult>;
 }

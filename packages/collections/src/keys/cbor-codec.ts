@@ -27,9 +27,6 @@ export function cborCodec<T = unknown>(): Codec<T> {
   return codec as Codec<T>;
 }
 
-/**
- * There is only one instance, because watchers share decoded values only if they use the same codec object.
- */
 const codec: CollectionCodec<unknown> = {
   encode: (value) => widenSubnormals(encode(value)),
   decode: (bytes) => decode(inThisRealm(bytes)),

@@ -2,14 +2,7 @@ import { onAbort, SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
 import type { KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
-import type {
-  Backend,
-  Feed,
-  FeedChange,
-  FeedContent,
-  FeedStart,
-  FeedSubject,
-} from '../backend/state-view.ts';
+import type { Backend, Feed, FeedChange, FeedStart, FeedSubject } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
 import { isWrongType, throwIfError } from '../calls/results.ts';
@@ -84,7 +77,6 @@ export type Decode = <T>(read: () => T) => readonly T[];
 export interface WatchAdapter<State, Event> {
   /** The stored type of the collection. */
   readonly type: FeedSubject['type'];
-  readonly codec: object;
   readonly event: (change: FeedChange, place: Positioned) => Event;
   /** The query that returns the whole content. */
   readonly content: KvQuery;
@@ -97,7 +89,7 @@ export interface WatchAdapter<State, Event> {
 /**
  * Yields the changes of a collection in order, as this process applies them, until the signal aborts or this
  * process ends. A watcher buffers nothing, however slow it is: it keeps only a cursor in the shared change
- * feed.
+ * feed. Each watcher decodes its own values, because it may modify them.
  */
 export function watch<State, Event extends object>(
   stored: StoredKey,
@@ -138,12 +130,13 @@ async function* generateEvents<State, Event extends object>(
     if (change === null) {
       await waitForAny(client.clock, Number.POSITIVE_INFINITY, feed.changed, abortEvent(closed));
     } else if (change === 'content') {
-      let event: Cleared | Lagged<State> | undefined;
-      while (event === undefined && !closed.aborted)
-        event = await readStateEvent(feed.content(), watched, stored, onError);
-      if (event !== undefined) yield event;
+      const event = await inTurn(client, () =>
+        closed.aborted ? null : readState(feed, watched, stored, onError),
+      );
+      if (event !== null) yield event;
     } else {
-      const event = decodeEvent(change, watched, client, onError);
+      const where = formatPosition(client, change.index, change.ordinal);
+      const [event] = createDecoder(where, onError)(() => watched.event(change, where));
       if (event !== undefined) yield event;
     }
   }
@@ -171,92 +164,31 @@ function formatPosition(client: Backend, at: number, ordinal: number | 'end'): P
   return { at, position: cluster == null ? `${at}:${ordinal}` : `${at}:${ordinal}@${cluster}` };
 }
 
-/**
- * An event that is decoded once and shared. Watchers with the same type and codec share the event if they
- * reach it at about the same time.
- */
-interface SharedEvent {
-  readonly type: string;
-  readonly codec: object;
-  /**
-   * The event, or a promise of it while the collection's whole content is being read. The promise resolves
-   * with undefined if the event cannot be shared.
-   */
-  readonly event: WeakRef<object> | Promise<object | undefined>;
-}
-
-const sharedEvents = new WeakMap<object, SharedEvent>();
-
-function cachedEvent(
-  source: object,
-  { type, codec }: Pick<SharedEvent, 'type' | 'codec'>,
-): object | undefined {
-  const known = sharedEvents.get(source);
-  if (known?.type !== type || known.codec !== codec) return undefined;
-  return known.event instanceof WeakRef ? known.event.deref() : known.event;
-}
-
-function cacheEvent(
-  source: object,
-  { type, codec }: Pick<SharedEvent, 'type' | 'codec'>,
-  event: SharedEvent['event'],
-): void {
-  sharedEvents.set(source, { type, codec, event });
-}
-
-/** Returns the event of a single change; undefined if its value is skipped. */
-function decodeEvent<State, Event extends object>(
-  change: FeedChange,
-  watched: WatchAdapter<State, Event>,
-  client: Backend,
-  onError: WatchOptions['onError'],
-): Event | undefined {
-  const known = cachedEvent(change, watched);
-  if (known !== undefined) return known as Event;
-  const where = formatPosition(client, change.index, change.ordinal);
-  const [event] = createDecoder(where, onError)(() => watched.event(change, where));
-  if (event !== undefined) cacheEvent(change, watched, new WeakRef(event));
-  return event;
-}
+/** The last read of a whole collection that a watcher of this process has begun or queued. */
+const lastStateReads = new WeakMap<Backend, Promise<void>>();
 
 /**
- * Returns the event with the collection's whole content. Returns undefined if this call waited for another
- * watcher's event, and that event could not be shared. The caller must then call this function again.
+ * Runs the reads of whole collections one after another. Watchers often fall behind together, and their
+ * unfinished copies would otherwise all be in memory at once.
  */
-async function readStateEvent<State, Event>(
-  { identity: source, at, pages }: FeedContent,
+function inTurn<T>(client: Backend, read: () => T | Promise<T>): Promise<T> {
+  const result = Promise.resolve(lastStateReads.get(client)).then(read);
+  const forget = (): void => {};
+  lastStateReads.set(client, result.then(forget, forget));
+  return result;
+}
+
+/** Returns the event with the collection's whole content. */
+async function readState<State, Event>(
+  feed: Feed,
   watched: WatchAdapter<State, Event>,
   { client, where: name }: StoredKey,
   onError: WatchOptions['onError'],
-): Promise<Cleared | Lagged<State> | undefined> {
-  const known = cachedEvent(source, watched);
-  if (known !== undefined) return (await known) as Cleared | Lagged<State> | undefined;
+): Promise<Cleared | Lagged<State>> {
+  const { at, pages } = feed.content();
   const where = formatPosition(client, at, 'end');
-  // Every watcher must receive the error for a skipped value, so content with a skipped value is not shared.
-  let isComplete = true;
-  const skip = (error: SmaltiError): void => {
-    isComplete = false;
-    onError?.(error);
-  };
-  const read = watched
-    .state(checkedPages(pages(), name), createDecoder(where, onError && skip))
-    .then((state): Cleared | Lagged<State> => {
-      return state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state };
-    });
-  const settled = (event: object | undefined): object | undefined => {
-    if (event === undefined) sharedEvents.delete(source);
-    else cacheEvent(source, watched, new WeakRef(event));
-    return event;
-  };
-  cacheEvent(
-    source,
-    watched,
-    read.then(
-      (event) => settled(isComplete ? event : undefined),
-      () => settled(undefined),
-    ),
-  );
-  return await read;
+  const state = await watched.state(checkedPages(pages(), name), createDecoder(where, onError));
+  return state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state };
 }
 
 /** Yields nothing if the key holds another type. */

@@ -197,7 +197,6 @@ export class ReplicatedCell<V> {
 
   /**
    * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
-   * Watchers share the decoded values, so copy a value before you modify it.
    *
    * @example
    * ```ts
@@ -208,7 +207,6 @@ export class ReplicatedCell<V> {
    * ```
    */
   watch(options: WatchOptions = {}): EventStream<CellChange<V>> {
-    const { codec } = this.#codec;
     const event = ({ item }: FeedChange, place: Positioned): CellSetEvent<V> => {
       return { type: 'set', ...place, value: this.#codec.fromStored(item === null ? '' : textOf(item)) };
     };
@@ -216,7 +214,6 @@ export class ReplicatedCell<V> {
       this.#storedKey,
       {
         type: 'string',
-        codec,
         event,
         content: { op: 'get', key: this.#storedKey.key },
         state: (pages, decode) => this.#readState(pages, decode),

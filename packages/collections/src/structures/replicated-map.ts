@@ -42,7 +42,7 @@ export interface EntryOptions extends CallOptions {
   readonly ttlMs?: number;
   /**
    * With `absent`, an entry is written only if its key does not exist, and with `present` only if it does. By
-   * default it is always written.
+   * default it is always written. In a transaction, the write needs a `get` that has shown the same.
    */
   readonly if?: 'absent' | 'present';
 }
@@ -313,7 +313,6 @@ export class ReplicatedMap<V> {
 
   /**
    * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
-   * Watchers share the decoded values, so copy a value before you modify it.
    *
    * @example
    * ```ts
@@ -324,12 +323,10 @@ export class ReplicatedMap<V> {
    * ```
    */
   watch(options: WatchOptions = {}): EventStream<MapChange<V>> {
-    const { codec } = this.#codec;
     return watch(
       this.#storedKey,
       {
         type: 'hash',
-        codec,
         event: (change, place) => this.#toEvent(change, place),
         content: this.#entriesQuery,
         state: (pages, decode) => this.#readState(pages, decode),

@@ -291,15 +291,12 @@ export class ReplicatedPriorityQueue<V> {
 
   /**
    * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
-   * Watchers share the decoded values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): EventStream<QueueChange<V>> {
-    const { codec } = this.#codec;
     return watch(
       this.#storedKey,
       {
         type: 'zset',
-        codec,
         event: (change, place) => this.#toEvent(change, place),
         content: this.#rangeQuery('up', null),
         state: (pages, decode) => this.#readState(pages, decode),

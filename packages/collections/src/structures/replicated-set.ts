@@ -129,15 +129,12 @@ export class ReplicatedSet<T = string> {
 
   /**
    * Yields every change in order, as this process applies it, until the signal aborts or the loop is left.
-   * Watchers share the decoded values, so copy a value before you modify it.
    */
   watch(options: WatchOptions = {}): EventStream<SetChange<T>> {
-    const { codec } = this.#codec;
     return watch(
       this.#storedKey,
       {
         type: 'set',
-        codec,
         event: (change, place) => this.#toEvent(change, place),
         content: this.#membersQuery,
         state: (pages, decode) => this.#readState(pages, decode),

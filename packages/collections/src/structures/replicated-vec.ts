@@ -222,13 +222,11 @@ export class ReplicatedVec<V> {
    * arrive together produce a single event.
    */
   watch(options: WatchOptions = {}): EventStream<VecChange<V>> {
-    const { codec } = this.#codec;
     const event = (_: unknown, place: Positioned): VecSomeChange => ({ type: 'changed', ...place });
     return watch(
       this.#storedKey,
       {
         type: 'list',
-        codec,
         event,
         content: this.#allQuery,
         state: (pages, decode) => this.#readState(pages, decode),

@@ -1,8 +1,14 @@
 import { cursor, jsonCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Placed } from '../../src/calls/results.ts';
+import { cborCodec, type MapChange } from '../../src/index.ts';
 import { backend } from '../backend.ts';
 import { setUp, take } from '../support.ts';
+
+interface User {
+  readonly roles: string[];
+  readonly since: Date;
+}
 
 /** Any position is accepted here. `resume.test.ts` checks the positions. */
 const position = expect.any(String);
@@ -169,35 +175,42 @@ describe('a watcher that starts at a position', () => {
   });
 });
 
-// Skipped on a client, where each watcher has its own change feed.
-it.skipIf(backend.isClient)('a thousand watchers of one collection decode each change once', async () => {
-  const { collections, machine } = setUp();
-  let decoded = 0;
-  const json = jsonCodec<number>();
-  const codec = {
-    ...json,
-    decode: (bytes: Uint8Array) => {
-      decoded++;
-      return json.decode(bytes);
-    },
-  };
-  const open = () => collections.map<number>('m', { codec });
-  const all = Array.from({ length: 1_000 }, () => open().watch());
-  const next = async (): Promise<number> => {
-    const before = decoded;
-    const reported = await Promise.all(all.map((each) => each.next()));
-    expect(new Set(reported.map(({ value }) => JSON.stringify(value))).size).toBe(1);
-    return decoded - before;
-  };
-  const first = next();
-  await open().extend([
-    ['a', 1],
-    ['b', 2],
-  ]);
-  expect([await first, await next()]).toEqual([1, 1]);
-  const lagged = next();
-  machine.installSnapshot(machine.createSnapshot());
-  expect(await lagged).toBe(2);
+describe('watchers of one collection', () => {
+  it.each([
+    ['a change', undefined, (event: MapChange<User>) => event.type === 'set' && event.value],
+    ['the whole content', 0, (event: MapChange<User>) => event.type === 'lagged' && event.state.get('ada')],
+  ])('do not see what another has modified in %s', async (_, from, userOf) => {
+    const users = setUp().collections.map<User>('users', { codec: cborCodec() });
+    const ada = { roles: ['admin'], since: new Date(5) };
+    const options = from === undefined ? {} : { from };
+    if (from === 0) await users.set('ada', ada);
+    const watchers = [users.watch(options), users.watch(options)];
+    await Promise.all(watchers.map(({ ready }) => ready));
+    if (from === undefined) await users.set('ada', ada);
+    const [first, second] = await Promise.all(
+      watchers.map(async (each) => userOf((await each.next()).value)),
+    );
+    (first as User).roles.pop();
+    (first as User).since.setTime(0);
+    expect(second).toEqual(ada);
+  });
+
+  // Skipped on a client, which has received the whole content before it decodes it.
+  it.skipIf(backend.isClient)('decode the whole content one after another', async () => {
+    const { collections } = setUp({
+      async *peekPages() {
+        for (const key of ['a', 'b']) yield { kind: 'values', values: [key, '1'] };
+      },
+    });
+    const readers: string[] = [];
+    const watchAs = (reader: string) => {
+      const codec = { ...jsonCodec<number>(), decode: () => readers.push(reader) };
+      return collections.map('m', { codec }).watch({ from: 0 }).next();
+    };
+    await collections.map('m').set('a', 1);
+    await Promise.all([watchAs('first'), watchAs('second')]);
+    expect(readers).toEqual(['first', 'first', 'second', 'second']);
+  });
 });
 
 it('a watch ends on abort, and when the group ends', async () => {
