@@ -84,8 +84,8 @@ export const STORE_TEMPLATE_BUGS: readonly PlantedBug[] = [
 ];
 
 export const CHECKPOINT_TEMPLATE = 'create-smalti-plugin/templates/checkpoint-store/src';
-/** The checkpoint store that release 0.8.0 generated, which implements the whole contract itself. */
-export const WHOLE_STORE = '../tooling/integration-tests/test/plugins/store-of-0.8.0';
+/** This checkpoint store implements the whole contract itself, without `snapshotStoreOver`. */
+export const WHOLE_STORE = '../tooling/integration-tests/test/plugins/hand-written-store';
 
 const NO_FILE_SYNC: Edit = ['medium.ts', 'file.writeAndSync(', 'file.writeAt('];
 const NO_NAME_SYNC: Edit = ['medium.ts', "disk.syncDirectory('', done)", "disk.list('', done)"];
