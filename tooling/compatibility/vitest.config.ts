@@ -4,6 +4,7 @@ export default testsWith({
   built: [
     'test/processes/**/*.test.ts',
     'test/exports.rest.test.ts',
+    'test/old-examples.thorough.test.ts',
     'test/old-programs.rest.test.ts',
     'test/plugins-of-the-release.rest.test.ts',
   ],

@@ -9,6 +9,7 @@ import type { Api as Api5 } from '../released/0.5.0/library/member.ts';
 import type { Api as Api6 } from '../released/0.6.0/library/member.ts';
 import type { Api as Api7 } from '../released/0.7.0/library/member.ts';
 import type { Api as Api8 } from '../released/0.8.0/library/member.ts';
+import type { Api as Api9 } from '../released/0.9.0/library/member.ts';
 import { findRelease, RELEASES, type Release, recordedFile, releasedPackage } from './released.ts';
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -46,6 +47,7 @@ export const LIBRARY_0_5 = libraryProgram<Api5>('0.5.0');
 export const LIBRARY_0_6 = libraryProgram<Api6>('0.6.0');
 export const LIBRARY_0_7 = libraryProgram<Api7>('0.7.0');
 export const LIBRARY_0_8 = libraryProgram<Api8>('0.8.0');
+export const LIBRARY_0_9 = libraryProgram<Api9>('0.9.0');
 
 interface Reply {
   readonly id: number;

@@ -233,7 +233,7 @@ const IDENTITY = {
   cluster: id('c1', 16),
   bootstrapping: true,
   address: '127.0.0.1:9001',
-  protocol: { min: 1, max: 5 },
+  protocol: { min: 5, max: 6 },
 };
 
 /** Samples of the handshake messages that set up a bond (peer connection). */
@@ -246,6 +246,14 @@ export const HANDSHAKES: readonly object[] = [
     nonce: hex(id('02', 32)),
   },
   { kind: 'prove', previous: hex(id('03', 16)), proofs: [hex(id('04', 32)), hex(id('05', 32))] },
+  {
+    kind: 'challenge',
+    group: id('a1', 32),
+    identity: IDENTITY,
+    nonce: hex(id('02', 32)),
+    allowsPlaintext: true,
+  },
+  { kind: 'prove', previous: hex(id('03', 16)), proofs: [hex(id('04', 32))], allowsPlaintext: true },
   { kind: 'bonded', proof: hex(id('06', 32)) },
   { kind: 'refuse', code: 'WRONG_CLUSTER', detail: 'another cluster', quiet: true },
 ];

@@ -1,13 +1,11 @@
-import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { freeAddress } from '@smalti/config/free-port';
 import type { StoredBoard } from '../released/0.8.0/library/service.ts';
 import { LIBRARY_0_8, LibraryProcess } from './library-process.ts';
-import { TOKEN } from './recorded-group.ts';
 import { type Release, releasedProgram } from './released.ts';
 import { observeIndexes } from './surface/indexes.ts';
 import type { Observation } from './surface/observation.ts';
-import { run } from './surface/run.ts';
+import { mustRun } from './surface/run.ts';
 
 /** The facts about the service of release 0.8.0, which has indexes and an action with a rate. */
 export interface BoardsFacts {
@@ -25,15 +23,8 @@ export async function recordBoards(release: Release, scratch: string, folder: st
   await using writer = new LibraryProcess(library);
   await writer.call('open', { data, http });
   const checkpoint = await writer.call('store', 'checkpoint');
-  for (const [command, suffix] of [
-    ['backup', 'backup'],
-    ['dump', 'jsonl'],
-  ] as const) {
-    const { code, error } = await run(program, [command, `${data}.${suffix}`, '--http', http], {
-      SMALTI_TOKEN: TOKEN,
-    });
-    assert.equal(code, 0, error);
-  }
+  await mustRun(program, 'backup', `${data}.backup`, '--http', http);
+  await mustRun(program, 'dump', `${data}.jsonl`, '--http', http);
   const log = await writer.call('store', 'log');
   await writer.kill();
   return { checkpoint, log, surface: await observeIndexes(library, program) };

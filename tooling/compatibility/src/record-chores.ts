@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort, until } from '@smalti/integration-tests/processes';
@@ -8,7 +7,7 @@ import { TOKEN, WAIT_TIMEOUT_MS } from './recorded-group.ts';
 import { type Release, releasedProgram } from './released.ts';
 import type { Observation } from './surface/observation.ts';
 import { observeOperators } from './surface/operators.ts';
-import { run } from './surface/run.ts';
+import { mustRun } from './surface/run.ts';
 
 /** The facts about the service of release 0.7.0, which has held and repeating tasks. */
 export interface ChoresFacts {
@@ -28,10 +27,7 @@ export async function recordChores(release: Release, scratch: string, folder: st
   const [library, program] = [LIBRARY_0_7.on(release, scratch), releasedProgram(release, scratch)];
   const [data, http] = [join(folder, 'chores'), `127.0.0.1:${await freePort()}`];
   const [archive, forked] = [`${data}-archive`, join(folder, 'forked-archive')];
-  const smalti = async (...words: string[]): Promise<void> => {
-    const { code, error } = await run(program, words, { SMALTI_TOKEN: TOKEN });
-    assert.equal(code, 0, error);
-  };
+  const smalti = (...words: string[]) => mustRun(program, ...words);
   const untilArchived = async (index: number): Promise<void> => {
     const isArchived = async (): Promise<boolean> => {
       const response = await fetch(`http://${http}/status`, {

@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,13 +5,13 @@ import { freePort, until } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.3.0/library/stored.ts';
 import type { StoredNotes } from '../released/0.6.0/library/service.ts';
 import { LIBRARY_0_3, LIBRARY_0_5, LIBRARY_0_6, LibraryProcess } from './library-process.ts';
+import { type ActivatedFacts, recordActivated } from './record-activated.ts';
 import { type BoardsFacts, recordBoards } from './record-boards.ts';
 import { type ChoresFacts, recordChores } from './record-chores.ts';
-import { TOKEN } from './recorded-group.ts';
 import { pack, type Release, recordedFile, releasedProgram } from './released.ts';
 import type { Observation } from './surface/observation.ts';
 import { observeService } from './surface/observe.ts';
-import { run } from './surface/run.ts';
+import { mustRun } from './surface/run.ts';
 
 /** What was stored in each member's checkpoint, and in its log after the checkpoint. */
 export interface MemberFacts {
@@ -24,6 +23,7 @@ export interface MemberFacts {
   readonly serviceSurface?: Observation;
   readonly chores?: ChoresFacts;
   readonly boards?: BoardsFacts;
+  readonly activated?: ActivatedFacts;
 }
 
 /**
@@ -51,6 +51,7 @@ export async function recordMembers(release: Release): Promise<void> {
     ...(await recordService(release, scratch, folder)),
     chores: await recordChores(release, scratch, folder),
     boards: await recordBoards(release, scratch, folder),
+    activated: await recordActivated(release, scratch, folder),
   };
   await Promise.all([bank.kill(), sqlite.kill()]);
   await using paged = new LibraryProcess(LIBRARY_0_5.on(release, scratch));
@@ -86,11 +87,8 @@ async function recordService(
   // With this overlay, the conversion takes about thirty steps of a second each.
   await converter.call('openService', { data: converting, http, archive, paging: { overlayBytes: 32_768 } });
   await until('the conversion has begun', async () => (await converter.call('checkpointFormat')) === 2);
-  const smalti = async (...words: string[]): Promise<{ index: number }> => {
-    const { code, out, error } = await run(program, [...words, '--json'], { SMALTI_TOKEN: TOKEN });
-    assert.equal(code, 0, error);
-    return JSON.parse(out);
-  };
+  const smalti = async (...words: string[]): Promise<{ index: number }> =>
+    JSON.parse(await mustRun(program, ...words, '--json'));
   const { index } = await smalti('backup', `${converting}.backup`, '--fresh', '--http', http);
   await until('the checkpoint is archived', async () => (await smalti('verify', archive)).index >= index);
   await converter.kill();

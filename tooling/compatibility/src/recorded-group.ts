@@ -84,7 +84,14 @@ function configurationOf(release: Release, directory: string): object {
   if (!isAtLeast(release, '0.7.0')) return sixth;
   const seventh = { ...sixth, 'archive-layout': '2', 'action-drain-timeout': '3s' };
   if (!isAtLeast(release, '0.8.0')) return seventh;
-  return { ...seventh, 'directory-timeout': '1s' };
+  const eighth = { ...seventh, 'directory-timeout': '1s' };
+  if (!isAtLeast(release, '0.9.0')) return eighth;
+  return {
+    ...eighth,
+    'allow-anonymous': true,
+    'allowed-hosts': 'smalti.internal',
+    'allow-unlocked-directory': true,
+  };
 }
 
 /**

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Release } from './released.ts';
@@ -24,12 +24,10 @@ export async function withReleaseSource(
 }
 
 function build(source: string): void {
-  // The releases were built with pnpm 10, and any version of that will do.
-  appendFileSync(join(source, 'pnpm-workspace.yaml'), '\nmanagePackageManagerVersions: false\n');
   // Bypass the build cache.
   const env = { ...process.env, TURBO_FORCE: 'true' };
   const pnpm = (...args: string[]) =>
-    execFileSync('npx', ['-y', 'pnpm@10', ...args], { cwd: source, env, stdio: 'inherit' });
+    execFileSync('npx', ['-y', 'pnpm@12', ...args], { cwd: source, env, stdio: 'inherit' });
   pnpm('install', '--frozen-lockfile');
   pnpm('build');
 }

@@ -21,10 +21,14 @@ export const RELEASES: readonly Release[] = [
   { version: '0.6.0', commit: 'f59b1e4b' },
   { version: '0.7.0', commit: '269cd7f4' },
   { version: '0.8.0', commit: 'c46918d8' },
+  { version: '0.9.0', commit: 'fd6896597' },
 ];
 
 /** The only release whose programs, plugins, nodes and clients must work with today's code. */
 export const LAST_RELEASE = RELEASES.at(-1) as Release;
+
+/** The newest activation of the last release, at which a mixed group stays. */
+export const LAST_ACTIVATION = 6;
 
 /**
  * The releases for tests that are slow and differ little between releases: the last one, or all with
@@ -79,6 +83,11 @@ export function hasDumps(release: Release): boolean {
 /** Returns whether the release has the indexes of maps and the rates of actions. */
 export function hasIndexes(release: Release): boolean {
   return isAtLeast(release, '0.8.0');
+}
+
+/** Returns whether the release has an activation, and what it starts: see `record-activated.ts`. */
+export function hasActivation(release: Release): boolean {
+  return isAtLeast(release, '0.9.0');
 }
 
 /**

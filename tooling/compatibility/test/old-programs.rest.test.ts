@@ -5,6 +5,7 @@ import { TSC } from '@smalti/repo-checks';
 import { expect, it } from 'vitest';
 import { unpackSources } from '../src/record-sources.ts';
 import { LAST_RELEASE, scratchFolder } from '../src/released.ts';
+import { deliberateChanges } from './deliberate-changes.ts';
 
 /**
  * This program compiles only if today's state machine accepts every command and query of the
@@ -21,20 +22,13 @@ type Names = Accepts<Today.KvCommand, Released.KvCommand> | Accepts<Today.KvQuer
 export const UNKNOWN_OPERATION: Names = 'no such operation';
 `;
 
-/** These examples use an export whose removal `deliberate-changes.json` lists. */
-const BROKEN_EXAMPLES = [
-  // `openMember`
-  'sources/guides/node-readme-1.ts',
-  // `openServers`
-  'sources/guides/server-readme-1.ts',
-];
-
 it("the plugins, examples, commands and queries of the last release compile against today's declarations", () => {
   using scratch = scratchFolder();
   const cwd = scratch.path;
   unpackSources(LAST_RELEASE, cwd);
   writeFileSync(join(cwd, 'operations.ts'), OPERATIONS);
-  const files = globSync(['sources/**/*.ts', 'operations.ts'], { cwd, exclude: BROKEN_EXAMPLES });
+  const exclude = ['sources/examples/test/**', ...deliberateChanges('examples')];
+  const files = globSync(['sources/**/*.ts', 'operations.ts'], { cwd, exclude });
   expect(files.length).toBeGreaterThan(100);
   // Users compile against the built declarations, not against the sources.
   const compilerOptions = { customConditions: [] };
@@ -45,6 +39,7 @@ it("the plugins, examples, commands and queries of the last release compile agai
     cwd,
     encoding: 'utf8',
   });
-  // Each error is a breaking change. The release's `sources.tar.gz` has the file.
+  // Each error is a breaking change. The release's `sources.tar.gz` has the file, or its block in
+  // `blocks.json`.
   expect({ status, errors: stdout + stderr }).toEqual({ status: 0, errors: '' });
 });

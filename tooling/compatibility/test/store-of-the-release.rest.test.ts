@@ -8,7 +8,7 @@ import { LAST_RELEASE, scratchFolder } from '../src/released.ts';
 async function importStore() {
   using scratch = scratchFolder();
   unpackSources(LAST_RELEASE, scratch.path);
-  return await import(pathToFileURL(join(scratch.path, 'sources', 'examples', 'tiny-store.ts')).href);
+  return await import(pathToFileURL(join(scratch.path, 'sources/examples/src/tiny-store.ts')).href);
 }
 
 const { openTinyStore } = await importStore();

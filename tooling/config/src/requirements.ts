@@ -55,7 +55,6 @@ const THOROUGH_REQUIREMENTS = {
   mounts: { what: 'permission to mount a tmpfs (Linux and root)', isMet: canMount },
   // The docker-compose of Debian 12 is too old for the test's `!override`.
   compose: { what: 'docker-compose', conda: 'docker-compose', isMet: () => composePath() !== undefined },
-  tcpdump: programRequirement('tcpdump', 'tcpdump'),
   podman: programRequirement('podman', 'podman'),
   runc: programRequirement('runc', 'runc'),
   containerDns: {

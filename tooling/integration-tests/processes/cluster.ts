@@ -59,7 +59,7 @@ export class Cluster implements AsyncDisposable {
     const config = join(directory, 'config.json');
     writeFileSync(config, JSON.stringify({ timing, limits, checkpoints }));
     const ports = await freePorts(3 * count);
-    // The address of a namespace is no loopback address. Release 0.8.0 would refuse the flag.
+    // The address of a namespace is no loopback address.
     const access = namespaces && { SMALTI_ALLOW_ANONYMOUS: 'true' };
     const places = Array.from({ length: count }, (_, i) => {
       const [resp = 0, http = 0, listen = 0] = ports.slice(3 * i, 3 * i + 3);

@@ -145,7 +145,8 @@ function typeCheck(scratch: string, examples: readonly Example[], files: readonl
   return violations;
 }
 
-function runExample(example: Example, file: string): Violation[] {
+/** Runs the example's `file` in an empty directory, with free ports, and checks what it prints. */
+export function runExample(example: Example, file: string): Violation[] {
   writeFileSync(file, withFreePorts(readFileSync(file, 'utf8')));
   const directory = mkdtempSync(join(tmpdir(), 'smalti-example-'));
   const result = spawn(process.execPath, [file], directory, runTimeoutMs);

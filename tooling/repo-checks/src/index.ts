@@ -1,4 +1,4 @@
-export { type Example, extractExamples, readComments, readDocuments } from './docs.ts';
+export { type Example, extractExamples, readComments, readDocuments, runExample } from './docs.ts';
 export { anchorsOf } from './links.ts';
 export { publishedPackages } from './manifests.ts';
 export {

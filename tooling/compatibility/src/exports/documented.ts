@@ -8,10 +8,12 @@ const UNDOCUMENTED =
 /** The exports of those entry points that the user docs tell programs to import. */
 const DOCUMENTED_EXPORTS: Readonly<Record<string, readonly string[]>> = {
   '@smalti/cli': ['runCommand'],
+  '@smalti/collections': ['Collections'],
   '@smalti/keyspace': ['KvMachine'],
-  '@smalti/node': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember'],
-  '@smalti/server': ['adaptMeter', 'adaptTracer', 'KvMachine', 'openMember', 'openServers', 'protocols'],
+  '@smalti/node': ['adaptMeter', 'adaptTracer', 'KvMachine'],
+  '@smalti/server': ['adaptMeter', 'adaptTracer', 'KvMachine', 'protocols'],
   '@smalti/server/command': ['runCommand'],
+  '@smalti/wire': ['decodeMessage'],
 };
 
 /** Returns whether programs may import `name` from `module`. */

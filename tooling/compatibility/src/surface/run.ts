@@ -1,4 +1,6 @@
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { TOKEN } from '../recorded-group.ts';
 
 export interface CommandResult {
   readonly code: number;
@@ -22,4 +24,14 @@ export function run(
       resolve({ code, out, error });
     });
   });
+}
+
+/**
+ * Runs a `smalti` command with the admin token of the recorded groups, and returns its output.
+ * @throws AssertionError if it fails.
+ */
+export async function mustRun(program: string, ...words: readonly string[]): Promise<string> {
+  const { code, out, error } = await run(program, words, { SMALTI_TOKEN: TOKEN });
+  assert.equal(code, 0, error);
+  return out;
 }

@@ -1,101 +1,89 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { needs } from '@smalti/config/requirements';
-import {
-  Cluster,
-  type ClusterNode,
-  fill,
-  Namespaces,
-  PROGRAM,
-  until,
-} from '@smalti/integration-tests/processes';
-import { connectSmalti } from 'smalti/client';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { Cluster, type ClusterNode, Namespaces, PROGRAM, until } from '@smalti/integration-tests/processes';
+import * as today from 'smalti/client';
 import { expect, it } from 'vitest';
-import { findRelease, releasedProgram } from '../../src/released.ts';
+import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
+import { LAST_ACTIVATION, LAST_RELEASE, releasedPackage, releasedProgram } from '../../src/released.ts';
 
-const WRITERS = 4;
+const WRITERS_PER_CLIENT = 2;
+/** Each client makes this many further writes after each restart. */
+const WRITES_PER_STEP = 150;
 
-/** Writes a value through every node, and returns whether the packets on the peer ports show it. */
-async function captureShows(cluster: Cluster, value: string): Promise<boolean> {
-  const filter = cluster.nodes.map(({ location }) => `tcp port ${location.ports.listen}`).join(' or ');
-  const captures = await Promise.all(
-    cluster.nodes.map(async ({ location }) => {
-      const command = ['tcpdump', '-i', 'eth0', '--immediate-mode', '-U', '-w', '-', filter];
-      const child = spawn('ip', ['netns', 'exec', location.namespace as string, ...command]);
-      const packets: Buffer[] = [];
-      child.stdout.on('data', (bytes) => packets.push(bytes));
-      // Its first message says that it is listening.
-      await once(child.stderr, 'data');
-      return { child, packets };
-    }),
-  );
-  const text = value.repeat(100);
-  for (const node of cluster.nodes) await fill(node, 10, text);
-  const captured = () => Buffer.concat(captures.flatMap(({ packets }) => packets));
-  // Each value reaches two followers, and both ends of a link capture it.
-  await until('the values have been captured', async () => captured().length > 4 * 30 * text.length);
-  for (const { child } of captures) child.kill();
-  return captured().includes(value);
-}
-
-it('three hosts upgrade from 0.8.0 without a failed call: two, back again, and then all', {
-  ...needs('namespaces', 'tcpdump'),
-  timeout: 300_000,
+it(`three hosts upgrade from ${LAST_RELEASE.version} without a failed call of either release's client: two, back again, and then all`, {
+  ...needs('namespaces'),
 }, async () => {
   using namespaces = new Namespaces(3);
   await using cluster = await Cluster.plan({ namespaces, checkpoints: { everyEntries: 200 } });
-  const released = releasedProgram(findRelease('0.8.0'), cluster.directory);
+  const released = releasedProgram(LAST_RELEASE, cluster.directory);
   for (const node of cluster.nodes) node.program = released;
   cluster.launch();
-  await cluster.ready();
-  expect(await captureShows(cluster, 'before the upgrade')).toBe(true);
+  await cluster.ready(WAIT_TIMEOUT_MS);
 
-  await using client = await connectSmalti(cluster.nodes.map(({ http }) => `ws://${http}`));
-  const counters = client.map<number>('counters');
+  const oldModule = join(releasedPackage(LAST_RELEASE, cluster.directory), 'dist', 'client.js');
+  const old: typeof today = await import(pathToFileURL(oldModule).href);
+  const addresses = cluster.nodes.map(({ http }) => `ws://${http}`);
+  await using oldClient = await old.connectSmalti(addresses);
+  await using newClient = await today.connectSmalti(addresses);
+  const loads = Object.entries({ oldClient, newClient }).map(([name, client]) => ({
+    name,
+    counters: client.map<number>('counters'),
+    acknowledged: 0,
+  }));
   const failures: unknown[] = [];
-  let [acknowledged, isWriting] = [0, true];
-  const writers = Array.from({ length: WRITERS }, async () => {
-    while (isWriting)
-      await counters.increment('calls').then(
-        () => acknowledged++,
-        (error) => failures.push(error),
+  let isWriting = true;
+  const writers = loads.flatMap((load) =>
+    Array.from({ length: WRITERS_PER_CLIENT }, async () => {
+      while (isWriting)
+        await load.counters.increment(load.name).then(
+          () => load.acknowledged++,
+          (error) => failures.push(error),
+        );
+    }),
+  );
+  const untilMoreWrites = async () => {
+    for (const load of loads) {
+      const goal = load.acknowledged + WRITES_PER_STEP;
+      await until(
+        'the writes continue',
+        () => load.acknowledged > goal || failures.length > 0,
+        WAIT_TIMEOUT_MS,
       );
-  });
+    }
+  };
   const restart = async (nodes: readonly ClusterNode[], program: string) => {
     for (const node of nodes) {
       expect(await node.stop()).toEqual({ code: 0, signal: null });
       node.program = program;
       node.launch();
-      await cluster.ready();
-      const goal = acknowledged + 300;
-      await until('the writes continue', async () => acknowledged > goal || failures.length > 0);
+      await cluster.ready(WAIT_TIMEOUT_MS);
+      await untilMoreWrites();
     }
   };
-  const activations = async (nodes: readonly ClusterNode[]) =>
-    (await Promise.all(nodes.map((node) => node.status('?digest=none')))).map(
-      (each) => each.activation.inForce,
-    );
+  const activations = () =>
+    Promise.all(cluster.nodes.map(async (node) => (await node.status('?digest=none')).activation.inForce));
   const two = cluster.nodes.slice(0, 2);
   try {
     await restart(two, PROGRAM);
-    expect(await activations(two)).toEqual([0, 0]);
+    expect(await activations()).toEqual(Array(3).fill(LAST_ACTIVATION));
     await restart(two, released);
     await restart(cluster.nodes, PROGRAM);
-    await until('the activation', async () => (await activations(cluster.nodes)).join() === '6,6,6');
+    await expect.poll(activations, { timeout: WAIT_TIMEOUT_MS }).toEqual(Array(3).fill(NEWEST_ACTIVATION));
+    await untilMoreWrites();
   } finally {
     isWriting = false;
     await Promise.all(writers);
   }
   expect(failures).toEqual([]);
-  expect(await counters.get('calls')).toBe(acknowledged);
+  for (const { name, counters, acknowledged } of loads) expect(await counters.get(name)).toBe(acknowledged);
   await cluster.converge();
-  expect(await captureShows(cluster, 'after the upgrade')).toBe(false);
 
-  // More than 200 entries follow the activation, so a checkpoint has it.
   const [node] = cluster.nodes as [ClusterNode];
   const { committed } = await node.status();
   await until('a checkpoint has the activation', async () => {
-    await counters.increment('calls');
+    await Promise.all(Array.from({ length: 20 }, () => newClient.map<number>('counters').increment('later')));
     return (await node.status('?digest=none')).checkpoints?.kept.some(
       (each) => each.agreed && each.marker > committed,
     );
@@ -104,9 +92,9 @@ it('three hosts upgrade from 0.8.0 without a failed call: two, back again, and t
   node.program = released;
   node.launch();
   expect((await node.ended).code).not.toBe(0);
-  expect(node.output).toContain('(activation 6: upgrade Smalti)');
+  expect(node.output).toContain(`(activation ${NEWEST_ACTIVATION}: upgrade Smalti)`);
   node.program = PROGRAM;
   node.launch();
-  await cluster.ready();
+  await cluster.ready(WAIT_TIMEOUT_MS);
   await cluster.converge();
 });

@@ -10,6 +10,7 @@ import {
   LIBRARY_0_6,
   LIBRARY_0_7,
   LIBRARY_0_8,
+  LIBRARY_0_9,
   LibraryProcess,
 } from '../../src/library-process.ts';
 import { LAST_RELEASE, type Release, scratchFolder } from '../../src/released.ts';
@@ -36,7 +37,7 @@ describe.each([
   });
 
   it('runs the tour of the typed API', async () => {
-    const programs = programsOf(LIBRARY_0_8);
+    const programs = programsOf(LIBRARY_0_9);
     await using node = new LibraryProcess(programs[nodeCode]);
     await using client = new LibraryProcess(programs[clientCode]);
     const http = await freeAddress();
@@ -58,8 +59,7 @@ describe.each([
       return inForce === newest;
     });
     await client.call('connect', [http], { password: PASSWORD });
-    // The recorded program writes a prefix with `*`, which today's `issueTicket` refuses.
-    if (clientCode === 'released') await client.call('useTicket', http, TICKET_KEY);
+    await client.call('useTicket', http, TICKET_KEY);
     // Job errors and the declarations of schedules are documents that one process writes and another reads.
     const [ofClient, ofMember] = await Promise.all([client.call('store', 'a'), node.call('store', 'b')]);
     await Promise.all([node.call('check', ofClient), client.call('check', ofMember)]);
@@ -107,6 +107,28 @@ describe.each([
     await expect(node.call('check', await client.call('store', 'a'))).resolves.toBeUndefined();
     await expect(client.call('check', await node.call('store', 'b'))).resolves.toBeUndefined();
   });
+
+  it("keeps the origins of jobs and schedules, and ticket holders' deduplication keys", async () => {
+    const programs = programsOf(LIBRARY_0_9);
+    await using node = new LibraryProcess(programs[nodeCode]);
+    await using client = new LibraryProcess(programs[clientCode]);
+    const http = await freeAddress();
+    await node.call('openKeyspace', nodeAt(http));
+    await client.call('connect', [http]);
+    await expect(node.call('check', await client.call('store', 'a', http), http)).resolves.toBeUndefined();
+    await expect(client.call('check', await node.call('store', 'b', http), http)).resolves.toBeUndefined();
+  });
+
+  it("calls a service with a ticket, and gets an object's keys in their order", async () => {
+    const programs = programsOf(LIBRARY_0_9);
+    await using node = new LibraryProcess(programs[nodeCode]);
+    await using client = new LibraryProcess(programs[clientCode]);
+    const http = await freeAddress();
+    await node.call('open', nodeAt(http));
+    await expect(
+      client.call('checkPage', await node.call('storeOrders', 'a', http), http),
+    ).resolves.toBeUndefined();
+  });
 });
 
 it.each([
@@ -116,6 +138,7 @@ it.each([
   ['0.6.0', LIBRARY_0_6.today.path],
   ['0.7.0', LIBRARY_0_7.today.path],
   ['0.8.0', LIBRARY_0_8.today.path],
+  ['0.9.0', LIBRARY_0_9.today.path],
 ])('a test of what %s added to smalti/testing passes', async (_, path) => {
   await using program = new LibraryProcess<{ simulate(): void }>({ path });
   await expect(program.call('simulate')).resolves.toBeUndefined();

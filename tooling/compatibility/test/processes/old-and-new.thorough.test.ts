@@ -1,10 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
+import { Cluster, type ClusterNode, fill, PROGRAM } from '@smalti/integration-tests/processes';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
-import { LAST_RELEASE, releasedProgram } from '../../src/released.ts';
+import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
+import { LAST_ACTIVATION, LAST_RELEASE, releasedProgram } from '../../src/released.ts';
 
 type Five = readonly [ClusterNode, ClusterNode, ClusterNode, ClusterNode, ClusterNode];
 
@@ -32,3 +34,33 @@ it(`nodes of ${LAST_RELEASE.version} and today's form one group, with either as 
   await group.write();
   await group.verify();
 });
+
+it.each([
+  ['today', 'released', 'released'],
+  ['today', 'today', 'released'],
+  ['released', 'today', 'today'],
+] as const)(
+  'empty nodes of %s, %s and %s found a group, which is activated after its upgrade',
+  async (...codes) => {
+    const programs = { today: PROGRAM, released: releasedProgram(LAST_RELEASE, scratch) };
+    await using cluster = await Cluster.plan({});
+    for (const [i, code] of codes.entries()) cluster.node(`n${i + 1}`).program = programs[code];
+    cluster.launch();
+    await cluster.ready(WAIT_TIMEOUT_MS);
+    const writeAndReadActivations = async (): Promise<number[]> => {
+      for (const node of cluster.nodes) await fill(node, 5, node.id);
+      return (await cluster.converge()).map(({ activation }) => activation.inForce);
+    };
+    expect(await writeAndReadActivations()).toEqual(Array(3).fill(LAST_ACTIVATION));
+
+    for (const node of cluster.nodes.filter(({ program }) => program !== PROGRAM)) {
+      await node.stop();
+      node.program = PROGRAM;
+      node.launch();
+      await cluster.ready(WAIT_TIMEOUT_MS);
+    }
+    await expect
+      .poll(writeAndReadActivations, { timeout: WAIT_TIMEOUT_MS })
+      .toEqual(Array(3).fill(NEWEST_ACTIVATION));
+  },
+);

@@ -1,9 +1,16 @@
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { freePort, PROGRAM, until } from '@smalti/integration-tests/processes';
 import { describe, expect, it } from 'vitest';
+import { SECRETS } from '../../released/0.6.0/library/service.ts';
 import type { PageInput } from '../../released/0.8.0/library/service.ts';
-import { LIBRARY_0_6, LIBRARY_0_7, LIBRARY_0_8, LibraryProcess } from '../../src/library-process.ts';
+import {
+  LIBRARY_0_6,
+  LIBRARY_0_7,
+  LIBRARY_0_8,
+  LIBRARY_0_9,
+  LibraryProcess,
+} from '../../src/library-process.ts';
 import type { MemberFacts } from '../../src/record-members.ts';
 import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import {
@@ -13,12 +20,10 @@ import {
   RELEASES,
   recordedFile,
   recordedJson,
-  releasedPackage,
   scratchFolder,
   unpack,
 } from '../../src/released.ts';
 import { run } from '../../src/surface/run.ts';
-import type { Api as ValuesApi } from '../../src/values-program.ts';
 
 const CONFIG = recordedFile(findRelease('0.6.0'), 'library/service.ts');
 
@@ -153,89 +158,61 @@ it(`a node of ${LAST_RELEASE.version} and today's keep each other's indexes, cur
     await walk();
   }
   await first.node.call('checkRate', 2);
-  const plainCursor = await walk();
+  const cursor = await walk();
   await restart(second, 'old');
-  expect(await walk()).toBe(plainCursor);
+  expect(await walk()).toBe(cursor);
 
   await restart(second, 'today');
   await restart(first, 'today');
-  const readAfter = (credential: 'ticket' | 'password') =>
-    client.call('readPage', second.http, credential, ['old', plainCursor]);
-  await expect.poll(() => readAfter('ticket'), { timeout: WAIT_TIMEOUT_MS }).toBe('invalid-input');
-  expect(await readAfter('password')).toMatchObject({ keys: ['old/3', 'old/2'] });
-  expect(await walk()).toMatch(/^[\w-]{108}$/);
+  await expect
+    .poll(() => first.node.call('activation'), { timeout: WAIT_TIMEOUT_MS })
+    .toBe(NEWEST_ACTIVATION);
+  const page = await client.call('readPage', second.http, 'ticket', ['old', cursor]);
+  expect(page).toMatchObject({ keys: ['old/3', 'old/2'] });
+  await walk();
   await first.node.call('runExports');
 });
 
-it(`nodes and clients of ${LAST_RELEASE.version} meet only sorted keys, through an upgrade and a rollback`, async () => {
+/**
+ * Starts two voters of the library of 0.9.0: the first on the last release, and the second on today's code.
+ */
+async function planPair(scratch: string, processes: AsyncDisposableStack) {
+  const placeOf = async (name: string, program: typeof LIBRARY_0_9.today) => ({
+    name,
+    node: processes.use(new LibraryProcess(program)),
+    own: { listen: await freeAddress(), http: await freeAddress(), data: join(scratch, name) },
+  });
+  const old = await placeOf('old', LIBRARY_0_9.on(LAST_RELEASE, scratch));
+  const today = await placeOf('today', LIBRARY_0_9.today);
+  const shared = { peers: [old.own.listen, today.own.listen], key: 'k'.repeat(32) };
+  return [
+    { ...old, other: today.node, options: { ...shared, ...old.own } },
+    { ...today, other: old.node, options: { ...shared, ...today.own } },
+  ] as const;
+}
+
+it(`a node of ${LAST_RELEASE.version} and today's keep each other's order of keys, ids and attempts that were given back`, async () => {
   using scratch = scratchFolder();
   await using processes = new AsyncDisposableStack();
-  const today = join(import.meta.dirname, '../../src/values-program.ts');
-  const old = join(releasedPackage(LAST_RELEASE, scratch.path), 'program.ts');
-  cpSync(today, old);
-  const [own, sorted] = ['{"9":1,"10":1,"b":1,"a":1}', '{"9":1,"10":1,"a":1,"b":1}'];
-  const launch = (path: string) => processes.use(new LibraryProcess<ValuesApi>({ path }));
-  const [oldClient, newClient] = [launch(old), launch(today)];
-  const ports = {
-    a: [await freeAddress(), await freeAddress()],
-    b: [await freeAddress(), await freeAddress()],
-  } as const;
-  const start = async (id: 'a' | 'b', path: string) => {
-    const [[listen, http], node] = [ports[id], launch(path)];
-    const peers = [ports.a[0], ports.b[0]];
-    await node.call('open', { listen, http, peers, key: 'k'.repeat(32), data: join(scratch.path, id) });
-    return node;
-  };
-  let [a, b] = await Promise.all([start('a', old), start('b', old)]);
-  await a.call('signUp', 'member', 'ada');
-  const message = 'another row of users has the same email';
-  let count = 0;
+  const sides = await planPair(scratch.path, processes);
+  await Promise.all(sides.map(({ node, options }) => node.call('open', options)));
+  for (const { name, node, other, options } of sides) {
+    await until(`${name} leads`, () => node.call('lead'), WAIT_TIMEOUT_MS);
+    const orders = await other.call('storeOrders', name, options.http);
+    await node.call('checkpoint');
+    await until(`${name} follows`, () => other.call('lead'), WAIT_TIMEOUT_MS);
+    await expect(other.call('checkOrders', orders, options.http)).resolves.toBeUndefined();
+  }
+});
 
-  /** Each node leads in turn, while both members and both clients call through each node. */
-  const checkSorted = async (): Promise<void> => {
-    for (const [leader, http] of [
-      [a, ports.b[1]],
-      [b, ports.a[1]],
-    ] as const) {
-      await until('the node leads', () => leader.call('lead'), WAIT_TIMEOUT_MS);
-      for (const client of [oldClient, newClient]) await client.call('connect', http);
-      for (const [caller, side] of [
-        [a, 'member'],
-        [b, 'member'],
-        [oldClient, 'client'],
-        [newClient, 'client'],
-      ] as const) {
-        const results = await caller.call('put', side, `row ${count++}`, own);
-        expect(results).toEqual(Array(3).fill(expect.stringContaining(sorted)));
-        expect(await caller.call('signUp', side, 'eve')).toEqual({ message });
-      }
-      await leader.call('checkpoint');
-    }
-  };
-
-  await b.kill();
-  b = await start('b', today);
-  await checkSorted();
-  await b.call('plan', 'task', own);
-
-  await b.kill();
-  b = await start('b', old);
-  await b.call('runNow', 'task');
-  await expect.poll(() => b.call('get', 'task'), { timeout: WAIT_TIMEOUT_MS }).toBe(sorted);
-
-  await b.kill();
-  b = await start('b', today);
-  await a.kill();
-  a = await start('a', today);
-  await until('the activation', async () => (await a.call('activation')) > 0, WAIT_TIMEOUT_MS);
-  await b.kill();
-  b = await start('b', today);
-  const ordered = Array(3).fill(`{"z":1,"value":${own}}`);
-  expect(await b.call('put', 'member', 'first call', own)).toEqual(ordered);
-  expect(await newClient.call('put', 'client', 'new', own)).toEqual(ordered);
-  expect(await oldClient.call('put', 'client', 'old', own)).toEqual(
-    Array(3).fill(`{"value":${sorted},"z":1}`),
+it(`replicas of a defined machine on ${LAST_RELEASE.version} and on today's code compute the same state`, async () => {
+  using scratch = scratchFolder();
+  await using processes = new AsyncDisposableStack();
+  const sides = await planPair(scratch.path, processes);
+  await Promise.all(
+    sides.map(({ node, options }) => node.call('openLedger', 'machine', { ...options, ...SECRETS })),
   );
-  expect(await oldClient.call('signUp', 'client', 'eve')).toEqual({ message, index: 'byEmail' });
-  expect(await a.call('get', 'row 0')).toBe(sorted);
+  const [old, today] = sides;
+  expect(await today.node.call('writeLedger', 'today')).toEqual(await old.node.call('writeLedger', 'old'));
+  expect(await today.node.call('readLedger')).toEqual(await old.node.call('readLedger'));
 });

@@ -29,14 +29,17 @@ import {
   LIBRARY_0_6,
   LIBRARY_0_7,
   LIBRARY_0_8,
+  LIBRARY_0_9,
   LibraryProcess,
 } from '../../src/library-process.ts';
 import { awaitCallback } from '../../src/log-content.ts';
+import type { ActivatedFacts } from '../../src/record-activated.ts';
 import type { BoardsFacts } from '../../src/record-boards.ts';
 import type { ChoresFacts } from '../../src/record-chores.ts';
 import type { MemberFacts } from '../../src/record-members.ts';
 import { readFacts, startRecordedGroup, TOKEN, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import {
+  hasActivation,
   hasClient,
   hasDumps,
   hasIndexes,
@@ -59,7 +62,7 @@ import { observeIndexes } from '../../src/surface/indexes.ts';
 import { findRemoved } from '../../src/surface/observation.ts';
 import { observeService, observeSurface } from '../../src/surface/observe.ts';
 import { observeOperators } from '../../src/surface/operators.ts';
-import { run } from '../../src/surface/run.ts';
+import { mustRun, run } from '../../src/surface/run.ts';
 import { resetClocks, setClocksAfter } from '../clocks.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
@@ -507,6 +510,61 @@ describe.each(SAMPLED_RELEASES.filter(hasIndexes))('indexes, cursors and rates o
     },
   );
 });
+
+describe.each(SAMPLED_RELEASES.filter(hasActivation))(
+  'what $version stores from its activation on',
+  (release) => {
+    let scratch: ReturnType<typeof scratchFolder>;
+    let facts: ActivatedFacts;
+    const at = (name: string): string => join(scratch.path, name);
+
+    /**
+     * Returns the data directory `name`, or one that is restored from that file, and the places that it has.
+     */
+    async function directoryOf(name: string, ...flags: string[]): Promise<[string, Place[]]> {
+      if (!name.includes('.')) return [at(name), ['checkpoint', 'log']];
+      await mustRun(PROGRAM, 'restore', at(name), '--data', at(`from-${name}`), ...flags);
+      return [at(`from-${name}`), ['checkpoint']];
+    }
+
+    beforeAll(() => {
+      travelTo(release);
+      scratch = scratchFolder();
+      unpack(recordedFile(release, 'members.tar.gz'), scratch.path);
+      facts = JSON.parse(recordedJson(release, 'facts', 'members')).activated;
+    });
+
+    afterAll(() => scratch[Symbol.dispose]());
+
+    it.each(['orders', ...(THOROUGH ? ['orders.backup', 'orders.jsonl'] : [])])(
+      'is in %s: unsorted keys, ids, encrypted cursors and an attempt that was given back',
+      async (name) => {
+        const [data, places] = await directoryOf(
+          name,
+          '--config',
+          join(LIBRARY_0_9.today.path, '..', 'service.ts'),
+        );
+        await using member = new LibraryProcess(LIBRARY_0_9.today);
+        const http = `127.0.0.1:${await freePort()}`;
+        await member.call('open', { data, http });
+        for (const place of places)
+          await expect(member.call('checkOrders', facts.orders[place], http)).resolves.toBeUndefined();
+      },
+    );
+
+    it.each(['origins', ...(THOROUGH ? ['origins.backup'] : [])])(
+      "is in %s: the origins of jobs and schedules, and ticket holders' deduplication keys",
+      async (name) => {
+        const [data, places] = await directoryOf(name);
+        await using member = new LibraryProcess(LIBRARY_0_9.today);
+        const http = `127.0.0.1:${await freePort()}`;
+        await member.call('openKeyspace', { data, http });
+        for (const place of places)
+          await expect(member.call('check', facts.origins[place], http)).resolves.toBeUndefined();
+      },
+    );
+  },
+);
 
 it.runIf(THOROUGH).each(RELEASES)(
   'a cluster is recovered from one data directory of $version',

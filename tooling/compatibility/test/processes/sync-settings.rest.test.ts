@@ -11,11 +11,16 @@ import {
   PROGRAM,
 } from '@smalti/integration-tests/processes';
 import { afterAll, expect, it } from 'vitest';
-import { findRelease, releasedPackage, releasedProgram, scratchFolder } from '../../src/released.ts';
+import {
+  LAST_RELEASE,
+  recordedFile,
+  releasedPackage,
+  releasedProgram,
+  scratchFolder,
+} from '../../src/released.ts';
 
-const RELEASE = findRelease('0.8.0');
 /** This unchanged copy of the release's reference app runs on today's packages. */
-const OLD_MAIN = join(import.meta.dirname, '../../released/0.8.0/library/cluster-main.ts');
+const OLD_MAIN = recordedFile(LAST_RELEASE, 'library/cluster-main.ts');
 
 const scratch = scratchFolder();
 afterAll(() => scratch[Symbol.dispose]());
@@ -73,7 +78,7 @@ const CASES: readonly Case[] = [
 ];
 
 it.each(THOROUGH ? CASES : CASES.slice(0, 2))(
-  'a group that 0.8.0 has created with $name opens, and its nodes catch up across releases',
+  `a group that ${LAST_RELEASE.version} has created with $name opens, and its nodes catch up across releases`,
   async ({ program, plugins = '{}', flags = [], strategy }) => {
     // The leader keeps so little of the log in memory that a restarted node needs a strategy.
     await using cluster = await Cluster.plan({
@@ -84,7 +89,7 @@ it.each(THOROUGH ? CASES : CASES.slice(0, 2))(
     });
     const launch = (node: ClusterNode, isOld: boolean): void => {
       const toolkit = isOld
-        ? pathToFileURL(join(releasedPackage(RELEASE, scratch.path), 'dist', 'toolkit.js'))
+        ? pathToFileURL(join(releasedPackage(LAST_RELEASE, scratch.path), 'dist', 'toolkit.js'))
         : import.meta.resolve('smalti/toolkit');
       const config = join(cluster.directory, `${node.id}.mjs`);
       writeFileSync(
@@ -93,7 +98,7 @@ it.each(THOROUGH ? CASES : CASES.slice(0, 2))(
         const relay = { ...logReplay(), name: 'relay', signature: 'example.com/relay/1' };
         export default { ...${readFileSync(cluster.config, 'utf8')}, plugins: ${plugins} };`,
       );
-      node.program = isOld ? releasedProgram(RELEASE, scratch.path) : program;
+      node.program = isOld ? releasedProgram(LAST_RELEASE, scratch.path) : program;
       node.launch(['--config', config]);
     };
     const restartBehind = async (node: ClusterNode, isOld: boolean): Promise<void> => {

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { type Held, type Job, openSmalti, type Smalti, type SmaltiOptions } from 'smalti';
-import { tour } from '../../0.8.0/library/tour/index.ts';
+import { tour } from '../../0.9.0/library/tour/index.ts';
 import { collect, take } from './helpers.ts';
 import { LEASE_MS, Load } from './load.ts';
 import { check, type Stored, store } from './stored.ts';

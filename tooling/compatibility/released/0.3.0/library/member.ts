@@ -60,7 +60,7 @@ const api = {
 
   /** Issues a ticket with every kind of grant on the keyspace, and checks that the node at `address` allows exactly those calls. */
   async useTicket(address: string, key: string) {
-    const grants = { read: ['prices'], write: ['cart:*'], lock: ['checkout'], put: ['in'], work: ['out'], limit: ['tries'] };
+    const grants = { read: ['prices'], write: [{ prefix: 'cart:' }], lock: ['checkout'], put: ['in'], work: ['out'], limit: ['tries'] };
     const ticket = await issueTicket({ key, subject: 'ada', ttlMs: '15m', grants });
     const client = await connectSmalti(address, { ticket });
     const calls: readonly (readonly [string, (name: string) => Promise<unknown>])[] = [

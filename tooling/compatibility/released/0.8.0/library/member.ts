@@ -4,12 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { type Collections, openSmalti, type SmaltiOptions } from 'smalti';
-import { connectSmalti } from 'smalti/client';
 import { cardsApi } from './cards.ts';
 import { cartsApi } from './carts.ts';
 import { checkValues, type StoredValues, storeValues } from './lossy-values.ts';
 import { service, serviceApi } from './service.ts';
-import { tour } from './tour/index.ts';
 
 let smalti: Collections;
 let takeCheckpoint: () => Promise<unknown>;
@@ -21,11 +19,7 @@ const api = {
     await member.cell('opened').set(true);
     [smalti, takeCheckpoint] = [member, () => member.group.checkpoints.take()];
   },
-  async connect(addresses: readonly string[]) {
-    smalti = await connectSmalti(addresses);
-  },
   checkpointKeyspace: async () => void (await takeCheckpoint()),
-  tour: (prefix: string) => tour(smalti, prefix),
   storeValues: (prefix: string, http: string) => storeValues(smalti, prefix, http),
   checkValues: (stored: StoredValues) => checkValues(smalti, stored),
 

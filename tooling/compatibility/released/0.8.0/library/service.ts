@@ -101,6 +101,7 @@ export const serviceApi = {
     member = await open(options);
   },
   checkpoint: async () => void (await member.group.checkpoints.take()),
+  activation: () => member.group.status().activation.inForce,
   async lead() {
     await member.group.members.transfer(member.group.status().id);
     return member.group.status().role === 'leader';
