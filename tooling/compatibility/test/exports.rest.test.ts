@@ -74,8 +74,8 @@ describe('a program is broken by', () => {
     [
       'a field that can be missing',
       raft,
-      'readonly inForce: number',
-      'readonly inForce?: number',
+      'MachineVersionStatus {\n    readonly inForce: number',
+      'MachineVersionStatus {\n    readonly inForce?: number',
       'MachineVersionStatus.inForce: can be missing now',
     ],
     [

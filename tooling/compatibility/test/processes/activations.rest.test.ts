@@ -8,12 +8,17 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Api } from '../../released/0.9.0/library/member.ts';
 import { LEDGER_KEY, readActivationFacts, unpackActivationSamples } from '../../src/activation-samples.ts';
 import { LIBRARY_0_9, LibraryProcess, type Program } from '../../src/library-process.ts';
-import { WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
+import { DATA_AGE_MS, WAIT_TIMEOUT_MS } from '../../src/recorded-group.ts';
 import { LAST_RELEASE } from '../../src/released.ts';
 import { mustRun } from '../../src/surface/run.ts';
 import { resetClocks, setClocksAfter } from '../clocks.ts';
 
 type Member = LibraryProcess<Api>;
+
+/**
+ * By default, the age of the recorded log would cause a checkpoint, after which no start replays that log.
+ */
+const RARE_CHECKPOINTS = { everyMs: 10 * DATA_AGE_MS };
 
 const facts = readActivationFacts();
 let scratch: ReturnType<typeof unpackActivationSamples>;
@@ -49,7 +54,13 @@ describe.each(['machine', 'service'] as const)('the ledger as a %s', (definition
 
   async function start(name: string, program: Program<Api> = LIBRARY_0_9.today): Promise<Member> {
     const member = processes.use(new LibraryProcess(program));
-    const options = { id: 'n1', listen: await freeAddress(), key: LEDGER_KEY, data: at(name) };
+    const options = {
+      id: 'n1',
+      listen: await freeAddress(),
+      key: LEDGER_KEY,
+      data: at(name),
+      checkpoints: RARE_CHECKPOINTS,
+    };
     await member.call('openLedger', definition, options);
     return member;
   }
@@ -99,7 +110,7 @@ describe.each(['machine', 'service'] as const)('the ledger as a %s', (definition
 
   it
     .runIf(THOROUGH)
-    .each([
+    .each<readonly [string, object]>([
       [`${definition}-archive`, recorded.across],
       [`${definition}.backup`, recorded.checkpoint],
       ...(definition === 'service' ? [['service.jsonl', recorded.checkpoint] as const] : []),
