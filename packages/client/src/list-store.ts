@@ -86,7 +86,11 @@ export class ListStore extends BaseStore<LiveList<unknown>> {
   readonly #loadMore = (): void => {
     const { data } = this.getSnapshot();
     if (data?.loadMore == null || data.isLoadingMore) return;
-    this.publish({ data: { ...data, isLoadingMore: true }, error: undefined, isLoading: false });
+    this.publish({
+      data: Object.freeze({ ...data, isLoadingMore: true }),
+      error: undefined,
+      isLoading: false,
+    });
     this.#want(data.rows.length + 1, Math.max(this.#emptyPagesLeft, MAX_EMPTY_PAGES));
     const next = resultOf(this.#pages.at(-1))?.next;
     if (next != null) this.#addPage(next);
@@ -141,8 +145,12 @@ export class ListStore extends BaseStore<LiveList<unknown>> {
     // Writes may empty the list later. It then passes over empty pages, as a new list would.
     this.#want(1, countRows(results) > 0 ? MAX_EMPTY_PAGES : this.#emptyPagesLeft);
     if (isSame && this.getSnapshot().data?.isLoadingMore === false) return;
-    const rows = results.flatMap((result) => result.rows);
-    const data = { rows, loadMore: next === null ? null : this.#loadMore, isLoadingMore: false };
+    const rows = Object.freeze(results.flatMap((result) => result.rows));
+    const data = Object.freeze({
+      rows,
+      loadMore: next === null ? null : this.#loadMore,
+      isLoadingMore: false,
+    });
     this.publish({ data, error: undefined, isLoading: false });
   }
 

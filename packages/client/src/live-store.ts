@@ -30,8 +30,8 @@ export interface LiveStore<Result> {
    */
   subscribe(listener: () => void): () => void;
   /**
-   * Returns the same object until the result or the error changes. All readers share its `data`, so do not
-   * modify it.
+   * Returns the same object until the result or the error changes. All readers share its `data`, which is
+   * therefore frozen deeply, except for bytes.
    */
   getSnapshot(): LiveSnapshot<Result>;
 }

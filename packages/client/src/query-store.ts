@@ -1,4 +1,5 @@
 import { backoffMs, compareBytes, type SmaltiError, type Timer, withJitter } from '@smalti/core';
+import { deepFreeze } from '@smalti/core-internal';
 import { orderedValueCodec } from '@smalti/machine/internal';
 import type { Connection } from './connection.ts';
 import { Listeners } from './listeners.ts';
@@ -93,7 +94,7 @@ export class QueryStore extends BaseStore<unknown> {
     this.connection.link.send({ id, credit: 1 });
     if (failure != null) this.publishError(toError(failure));
     else if (bytes !== undefined && (this.#bytes === null || compareBytes(bytes, this.#bytes) !== 0)) {
-      const data = orderedValueCodec.decode(new Uint8Array(bytes));
+      const data = deepFreeze(orderedValueCodec.decode(new Uint8Array(bytes)));
       this.publish({ data, error: undefined, isLoading: false }, new Uint8Array(bytes));
     } else this.#confirmations.notify();
   }

@@ -37,6 +37,14 @@ describe('a live store', () => {
     expect(observe).not.toHaveBeenCalled();
   });
 
+  it('freezes the result that its readers share', async () => {
+    const { store, listener } = await connect();
+    store.subscribe(listener);
+    await advance(10);
+    expect(() => store.getSnapshot().data?.pop()).toThrow(TypeError);
+    expect(store.getSnapshot()).toEqual(ROWS);
+  });
+
   it('keeps one subscription through a remount, and forgets its result after the last listener', async () => {
     const { nodes, observe, store, listener } = await connect();
     const { subscribe, getSnapshot } = store;

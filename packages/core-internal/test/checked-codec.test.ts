@@ -1,4 +1,4 @@
-import { textCodec } from '@smalti/core';
+import { jsonCodec, textCodec } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { checkedCodec } from '../src/plugins/checked-codec.ts';
 
@@ -11,4 +11,18 @@ it.each<[object, string]>([
 ])('names the method of a codec that breaks its contract: %#', (change, message) => {
   const codec = checkedCodec({ ...textCodec, ...change }, 'results', 'bank');
   expect(() => codec.decode(codec.encode('a'))).toThrow(message);
+});
+
+it.each(['commands', 'queries'])('refuses %s whose content a codec of Smalti would lose', (field) => {
+  const json = checkedCodec(jsonCodec(), field, 'bank');
+  expect(() => json.encode({ tags: new Set(['a']) })).toThrow('value.tags is a Set');
+  expect(json.decode(json.encode({ at: new Date(0) }))).toEqual({ at: '1970-01-01T00:00:00.000Z' });
+  const text = checkedCodec(textCodec, field, 'bank');
+  expect(() => text.encode({ a: 1 } as never)).toThrow('keeps only strings');
+  expect(text.encode(undefined as never)).toHaveLength(0);
+});
+
+it('encodes every result as before, because replicas compare results', () => {
+  const results = checkedCodec(jsonCodec(), 'results', 'bank');
+  expect(results.decode(results.encode({ tags: new Set(['a']) }))).toEqual({ tags: {} });
 });

@@ -183,7 +183,7 @@ export interface Mirror<Snapshot = unknown> extends Disposable {
   readonly ageMs: number;
   /**
    * Returns the whole content: a read-only `Map` or `Set` in byte order, an array for a vec, or the value of
-   * a cell or once. Arrays and plain objects in it are frozen. Do not modify other values, such as bytes.
+   * a cell or once. It is frozen deeply, except for bytes and the instances of a codec's own classes.
    *
    * Calls return the same object until the content changes, and an unchanged value stays the same object in
    * the next snapshot. A snapshot shows all of a transaction's writes to this collection or none, but the

@@ -25,7 +25,9 @@ export const utf8Codec: Codec<string> = {
     // Reject values that are not strings. If a number were converted to text here, it would be read back as a
     // string.
     if (typeof value !== 'string')
-      throw new TypeError(`${describeValue(value)} is not a string: use another codec for other types`);
+      throw new TypeError(
+        `${describeValue(value)} is not a string: convert it, or use a new collection with another codec`,
+      );
     if (!isWellFormed(value)) throw new TypeError(`it ${describeLoneSurrogate(value)}`);
     return encoder.encode(value);
   },

@@ -1,14 +1,17 @@
 import type { Codec } from '@smalti/core';
+import { builtInClassOf, describeHiddenContent, describeOpaqueBuiltIn } from '@smalti/core-internal';
 import { Tokenizer } from 'cborg';
 import { decode, encode, TAG_DATE_EPOCH } from 'cborg/extended';
-import { describeHiddenContent } from './hidden-content.ts';
+import { errorEncoder } from 'cborg/taglib';
 import type { CollectionCodec } from './values.ts';
 
 /**
  * Returns a codec that keeps the values that JSON loses: `Map`, `Set`, `Date`, `RegExp`, `BigInt`, typed
  * arrays, `NaN`, `Infinity`, and the name and message of an `Error`. It writes CBOR (RFC 8949) with
- * registered tags. Like JSON, it turns class instances into plain objects. A collection refuses an instance
- * whose content is private.
+ * registered tags. Like JSON, it turns class instances into plain objects. A write to a collection, and a
+ * machine's command or query, is refused if it has an instance whose content is private, or any other
+ * built-in object, such as a `URL`, an `ArrayBuffer` or a Temporal value. The codec cannot read the values
+ * that a collection has stored as JSON.
  *
  * Collections return each date exactly. The codec's own `decode`, which a state machine calls, can return a
  * date that is off by a millisecond, so give a machine's commands their times as numbers.
@@ -27,10 +30,25 @@ export function cborCodec<T = unknown>(): Codec<T> {
   return codec as Codec<T>;
 }
 
+/** The library would store these objects as their bytes, or as their primitive value. */
+const CONVERTED_TYPES = ['ArrayBuffer', 'DataView', 'Number', 'String', 'Boolean', 'BigInt'];
+/**
+ * The classes of errors that come back. Others have further content, such as the `errors` of an aggregate.
+ */
+const KEPT_ERRORS = /^(?:Eval|Range|Reference|Syntax|Type|URI)?Error$/;
+const CHECKS = {
+  ...Object.fromEntries(['Object', ...CONVERTED_TYPES].map((type) => [type, refuseLoss])),
+  Error(error: Error) {
+    const type = builtInClassOf(error) ?? 'Error';
+    if (KEPT_ERRORS.test(type)) return errorEncoder(error);
+    throw lossError(`an instance of ${type}`);
+  },
+};
+
 const codec: CollectionCodec<unknown> = {
   encode: (value) => widenSubnormals(encode(value)),
   decode: (bytes) => decode(inThisRealm(bytes)),
-  encodeChecked: (value) => widenSubnormals(encode(value, { typeEncoders: { Object: refuseHiddenContent } })),
+  encodeChecked: (value) => widenSubnormals(encode(value, { typeEncoders: CHECKS })),
   decodeExact: (bytes) => decode(inThisRealm(bytes), { tags: { [TAG_DATE_EPOCH]: decodeDate } }),
 };
 
@@ -88,8 +106,15 @@ function decodeDate(read: () => unknown): Date {
 }
 
 /** Returns null, which leaves the object to the default encoder. */
-function refuseHiddenContent(object: object): null {
-  const what = describeHiddenContent(object);
+function refuseLoss(object: object): null {
+  if (Object.getPrototypeOf(object) === Object.prototype) return null;
+  const what = describeOpaqueBuiltIn(object) ?? describeHiddenContent(object);
   if (what === null) return null;
-  throw new TypeError(`it contains ${what}, which CBOR does not keep; convert that to a plain object`);
+  throw lossError(what);
+}
+
+function lossError(what: string): TypeError {
+  return new TypeError(
+    `it contains ${what}, which CBOR does not keep; convert that to a plain object, text or a Uint8Array`,
+  );
 }

@@ -1,3 +1,4 @@
+import { deepFreeze, freezeCollection } from '@smalti/core-internal';
 import type { FeedSubject } from '../backend/state-view.ts';
 import { ambiguousKeyError, toText } from '../calls/stored-text.ts';
 
@@ -119,14 +120,14 @@ export class SnapshotBuilder {
       case 'list':
         return Object.freeze(values.map(({ value }) => value));
       case 'set':
-        return makeReadOnly(new Set(values.map(({ value }) => value)));
+        return freezeCollection(new Set(values.map(({ value }) => value)));
       default: {
         const entries = new Map<string, unknown>();
         for (let i = 0; i < keys.length; i++) {
           const key = keys[i] as string;
           if (entries.set(key, values[i]?.value).size === i) throw ambiguousKeyError(key, this.#where);
         }
-        return makeReadOnly(entries);
+        return freezeCollection(entries);
       }
     }
   }
@@ -134,23 +135,4 @@ export class SnapshotBuilder {
 
 function areEqual(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((text, i) => text === b[i]);
-}
-
-/**
- * Hides the methods that would change a map or a set, on which `Object.freeze` has no effect. Freezing keeps
- * Vue from wrapping it.
- */
-function makeReadOnly(collection: object): object {
-  for (const name of ['set', 'add', 'delete', 'clear']) Object.defineProperty(collection, name, {});
-  return Object.freeze(collection);
-}
-
-/**
- * Freezes arrays and plain objects deeply. Bytes cannot be frozen, and an instance of a class may have to
- * change itself.
- */
-function deepFreeze(value: unknown): unknown {
-  if (!Object.isFrozen(value) && (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype))
-    for (const each of Object.values(Object.freeze(value) as object)) deepFreeze(each);
-  return value;
 }

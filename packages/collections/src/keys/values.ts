@@ -1,6 +1,14 @@
-import { type Codec, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
+import { bytesCodec, type Codec, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
 import { decodeTrusted } from '@smalti/core/internal';
-import type { OptionNames } from '@smalti/core-internal';
+import {
+  type CheckingCodec,
+  checkedEncodingOf,
+  describeJsonLoss,
+  findJsonLoss,
+  JsonChange,
+  type OptionNames,
+  tagOf,
+} from '@smalti/core-internal';
 import { dequal } from 'dequal';
 import { subjectGuard } from '../calls/results.ts';
 import {
@@ -12,7 +20,6 @@ import {
   toText,
   utf8Codec,
 } from '../calls/stored-text.ts';
-import { describeJsonLoss, findJsonLoss } from './json-losses.ts';
 import type { StoredKey } from './stored-key.ts';
 
 /**
@@ -42,14 +49,15 @@ type SchemaResult<V> =
 export interface ValueOptions<V> {
   /**
    * The codec decides how values are stored. The default is JSON, which `redis-cli` can show. For a set, the
-   * default is plain text. The default refuses a value that would not come back from JSON, with `ENCODING`:
-   * a `Date`, `Map`, `Set`, `Error`, promise or function, bytes, `NaN`, `Infinity`, `undefined` in an array,
-   * or an instance with private fields. Any other object with `toJSON` comes back as what that method
-   * returns. An array with only named properties is refused too, but symbol keys, and named properties
-   * beside an array's items, are dropped as JSON drops them.
+   * default is plain text. The default accepts only what comes back from JSON: strings, finite numbers,
+   * booleans, null, arrays, and the properties of plain objects and of your own classes. It refuses the rest
+   * with `ENCODING`, such as a `Date`, `Map`, `URL` or Temporal value, bytes, `undefined` in an array, or an
+   * instance with private fields. An object with your own `toJSON` comes back as what that method returns.
+   * Symbol keys, and named properties beside an array's items, are dropped as JSON drops them.
    *
-   * Use {@link cborCodec} to keep dates, maps, sets and the like, `jsonCodec()` to accept JSON's conversions,
-   * `textCodec` for plain text as Redis clients write it, and `bytesCodec` for bytes. Reading a value that
+   * Use `jsonCodec()` to accept JSON's conversions; it reads what the default has stored. The other codecs
+   * need a new collection: {@link cborCodec} keeps dates, maps, sets and the like, `textCodec` stores plain
+   * text as Redis clients write it, and `bytesCodec` stores bytes. Reading a value that
    * the codec cannot decode throws `ENCODING`, with the key in the message and in `details.key`.
    */
   readonly codec?: Codec<V>;
@@ -61,26 +69,21 @@ export interface ValueOptions<V> {
   readonly schema?: Schema<V>;
 }
 
-/**
- * A codec with further methods for collections. The results of `encode` and `decode` never change, because a
- * state machine may call them for entries that are already in the log.
- */
-export interface CollectionCodec<V> extends Codec<V> {
-  /** Encodes a value to write it, and refuses one that would lose content. */
-  encodeChecked?(value: V): Uint8Array;
+/** A codec with further methods for collections. */
+export interface CollectionCodec<V> extends CheckingCodec<V> {
   /** Returns exactly the value that was encoded, where `decode` does not. */
   decodeExact?(bytes: Uint8Array): V;
 }
 
-const CODEC_ADVICE =
-  'convert it, or open the collection with { codec: cborCodec() }, which keeps dates, maps, sets, bytes and all numbers';
+/* Advice must work for a collection that has entries, which no codec but JSON reads. */
+const CONVERSION_ADVICE =
+  "convert it, or open the collection with { codec: jsonCodec() }, which applies JSON's conversions, such as a time to text, and reads the stored values as before";
+const LOSS_ADVICE =
+  'convert it to an array, a plain object or text; a new collection can instead use cborCodec, which keeps maps, sets, bytes and all numbers, but cannot read values that are stored as JSON';
 
 export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
-/**
- * All collections use this one instance, because watchers share decoded values only if they use the same
- * codec object.
- */
+/** Only this instance refuses JSON's conversions. */
 const defaultCodec = jsonCodec<unknown>();
 
 /** Unlike `textCodec`, this decoder keeps a leading byte order mark. */
@@ -208,6 +211,11 @@ export class Values<V> {
     }
   }
 
+  /** True if decimal text is read as a number, and not as a string or a bigint. */
+  get readsNumbers(): boolean {
+    return typeof this.fromStored('1') === 'number';
+  }
+
   /**
    * Returns true if the value that was read, `current`, equals `expected`. `current` is compared both with
    * `expected` itself and with `expected` after an encoding round trip. A round trip can change a value, for
@@ -219,7 +227,7 @@ export class Values<V> {
     try {
       const stored = this.encoded(expected);
       // Every `Map` would otherwise equal `{}`.
-      if (this.codec === defaultCodec && findJsonLoss(expected, true) !== null) return false;
+      if (this.codec === defaultCodec && findJsonLoss(expected, JsonChange.altered) !== null) return false;
       return dequal(current, this.fromStored(stored));
     } catch {
       return false;
@@ -238,10 +246,12 @@ export class Values<V> {
   }
 
   #encodeForWrite(value: V): string {
-    const stored = this.#encode(value, this.codec.encodeChecked);
-    const loss = this.codec === defaultCodec ? findJsonLoss(value, false) : null;
-    if (loss !== null) throw this.#encodingError(`${describeJsonLoss('value', loss)}; ${CODEC_ADVICE}`);
-    return stored;
+    if (this.codec !== defaultCodec) return this.#encode(value, checkedEncodingOf(this.codec));
+    const stored = this.#encode(value, null);
+    const loss = findJsonLoss(value, JsonChange.converted);
+    if (loss === null) return stored;
+    const advice = loss.change === JsonChange.converted ? CONVERSION_ADVICE : LOSS_ADVICE;
+    throw this.#encodingError(`${describeJsonLoss('value', loss)}; ${advice}`);
   }
 
   /**
@@ -249,18 +259,22 @@ export class Values<V> {
    * @throws SmaltiError `ENCODING`
    */
   encoded(value: V): string {
-    return this.#encode(value, undefined);
+    return this.#encode(value, null);
   }
 
-  #encode(value: V, encodeChecked: CollectionCodec<V>['encodeChecked']): string {
+  #encode(value: V, encodeChecked: ((value: V) => Uint8Array) | null): string {
     try {
       // These two codecs write UTF-8, which needs no intermediate byte array.
       const json = this.codec === defaultCodec ? JSON.stringify(value) : undefined;
       if (json !== undefined) return textToStored(json);
       if (this.codec === textCodec && typeof value === 'string') return toStored(value, 'its text');
       // `textCodec` would turn any other value into text, such as `[object Object]`.
-      const codec = this.codec === textCodec ? utf8Codec : this.codec;
-      const bytes = encodeChecked?.(value) ?? codec.encode(value as never);
+      if (this.codec === textCodec) return toStored(utf8Codec.encode(value as string), 'its text');
+      if (this.codec === bytesCodec && tagOf(value) !== 'Uint8Array')
+        throw new TypeError(
+          `${describeValue(value)} is no Uint8Array: convert it, as TextEncoder does for text`,
+        );
+      const bytes = encodeChecked?.(value) ?? this.codec.encode(value);
       if (bytes.length === 0 && (this.codec === defaultCodec || hasNoJsonForm(value))) {
         const advice = value === undefined ? 'pass a value, such as null' : 'JSON omits it';
         throw new TypeError(`${describeValue(value)} cannot be stored: ${advice}`);
@@ -268,7 +282,7 @@ export class Values<V> {
       return toStored(bytes, 'the output of its codec');
     } catch (cause) {
       const isBigInt = this.codec === defaultCodec && messageOf(cause).includes('BigInt');
-      throw this.#encodingError(`${messageOf(cause)}${isBigInt ? `; ${CODEC_ADVICE}` : ''}`, cause);
+      throw this.#encodingError(`${messageOf(cause)}${isBigInt ? `; ${LOSS_ADVICE}` : ''}`, cause);
     }
   }
 
@@ -293,7 +307,7 @@ export class Values<V> {
       const advice =
         this.codec === defaultCodec
           ? "; if another program wrote it, use that program's codec, such as { codec: textCodec } for plain strings"
-          : '';
+          : '; if it was written with another codec, such as the default, read it with that codec';
       const value = key === undefined ? 'a value' : `the value at ${JSON.stringify(key)}`;
       const text = `${value} of ${this.#where} cannot be read: ${messageOf(cause)}${advice}`;
       throw new SmaltiError('ENCODING', text, { cause, details: key === undefined ? {} : { key } });

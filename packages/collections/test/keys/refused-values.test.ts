@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { jsonCodec, textCodec } from '@smalti/core';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { cborCodec } from '../../src/index.ts';
 import { collectAll, setUp } from '../support.ts';
 
@@ -26,6 +26,8 @@ describe('the default codec', () => {
   it.each<[string, unknown]>([
     ['a Date', new Date(0)],
     ['a Date', runInNewContext('new Date(0)')],
+    ['a Temporal.Instant', Reflect.get(globalThis, 'Temporal').Now.instant()],
+    ['a URL', new (class Link extends URL {})('http://a/')],
     ['a Map', new Map([['tea', 2]])],
     ['a Set', Object.assign(new Set(['tea']), { note: 1 })],
     ['an Error', Object.assign(new Error('sold out'), { code: 1 })],
@@ -63,7 +65,7 @@ describe('the default codec', () => {
         code: 'ENCODING',
         outcome: 'not-applied',
         message: expect.stringContaining(
-          `value["line items"][1] is ${what}, which JSON does not keep; convert it, or open the collection with { codec: cborCodec() }`,
+          `value["line items"][1] is ${what}, which JSON does not keep; convert it`,
         ),
       });
     expect(log).toEqual([]);
@@ -80,11 +82,53 @@ describe('the default codec', () => {
       }
     }
     class Empty {}
+    class Link extends URL {
+      override toJSON(): string {
+        return this.href;
+      }
+    }
     const vec = setUp().collections.vec('v');
     const ofOtherRealm = runInNewContext('({ a: [{}] })');
     await vec.extend([new User(), new Empty(), Object.create(null), { a: undefined }, ofOtherRealm]);
-    await vec.extend([new URL('http://a/'), Object.assign(new Money(), { toJSON: () => 42 })]);
+    await vec.extend([new Link('http://a/'), Object.assign(new Money(), { toJSON: () => 42 })]);
     expect(await collectAll(vec)).toEqual([{ name: 'Ada' }, {}, {}, {}, { a: [{}] }, 'http://a/', 42]);
+  });
+
+  it('accepts the classes of libraries, and a toJSON that the program has added to a built-in class', async () => {
+    class Decimal {
+      readonly [Symbol.toStringTag] = 'Decimal';
+      toJSON(): string {
+        return '1.5';
+      }
+    }
+    class Cart extends EventTarget {
+      items = 2;
+    }
+    const patched = runInNewContext('Set.prototype.toJSON = function () { return [...this] }; new Set([1])');
+    const vec = setUp().collections.vec('v');
+    vi.stubGlobal('Decimal', Decimal);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    await vec.extend([new Decimal(), new Cart(), patched]);
+    expect(await collectAll(vec)).toEqual(['1.5', { items: 2 }, [1]]);
+  });
+
+  it.each<[string, unknown, unknown]>([
+    ['a Date', new Date(0), '1970-01-01T00:00:00.000Z'],
+    ['a URL', new URL('http://a/'), 'http://a/'],
+    ['an array with undefined', [undefined], [null]],
+  ])('advises a codec for %s that keeps the stored entries', async (_, value, converted) => {
+    const { collections } = setUp();
+    await collections.map('m').set('seats', 5);
+    await expect(collections.map('m').set('new', value)).rejects.toThrow('{ codec: jsonCodec() }');
+    const advised = collections.map('m', { codec: jsonCodec() });
+    await advised.set('new', value);
+    expect([await advised.get('seats'), await advised.get('new')]).toEqual([5, converted]);
+  });
+
+  it.each([new Map(), 1n, Buffer.of(1)])('advises CBOR for %o only in a new collection', async (value) => {
+    await expect(setUp().collections.cell('c').set(value)).rejects.toThrow(
+      /convert it.*a new collection can instead use cborCodec.*cannot read values that are stored as JSON$/,
+    );
   });
 
   it('refuses lost content in the result of toJSON, but accepts its conversions', async () => {
@@ -114,7 +158,7 @@ describe('the default codec', () => {
   it('reads what jsonCodec has converted, and compares no Map with it', async () => {
     const { collections } = setUp();
     const value = { when: new Date(0), tags: new Map([['a', 1]]) };
-    await collections.cell('c', { codec: jsonCodec() }).set(value);
+    await collections.cell('c', { codec: jsonCodec() }).set({ ...value, tags: {} });
     const cell = collections.cell('c');
     expect(await cell.get()).toEqual({ when: '1970-01-01T00:00:00.000Z', tags: {} });
     expect((await cell.compareExchange(value, 1)).exchanged).toBe(false);
@@ -129,6 +173,12 @@ it('other codecs refuse what they would lose', async () => {
   await expect(cbor?.set(new Headers({ a: 'b' }))).rejects.toMatchObject({ code: 'ENCODING' });
   await expect(text?.set({ a: 1 })).rejects.toThrow('an object is not a string');
   expect(log).toEqual([]);
+});
+
+it('jsonCodec() drops what its user has chosen to drop', async () => {
+  const cell = setUp().collections.cell('c', { codec: jsonCodec() });
+  await cell.set({ ratio: Number.NaN, onDone() {}, price: new Money() });
+  expect(await cell.get()).toEqual({ ratio: null, price: { currency: 'EUR' } });
 });
 
 describe('a lone surrogate', () => {

@@ -32,9 +32,10 @@ describe('compareExchange', () => {
   it('compares values as they are stored', async () => {
     const { collections } = setUp();
     const [map, cell, queue] = [collections.map('m'), collections.cell('c'), collections.priorityQueue('p')];
-    const value = { where: new URL('http://a/'), note: undefined };
+    const link = (href: string) => ({ toJSON: () => href });
+    const value = { where: link('http://a/'), note: undefined };
     await Promise.all([map.set('k', value), cell.set(value), queue.set('k', 1, value)]);
-    const other = { where: new URL('http://b/') };
+    const other = { where: link('http://b/') };
     const exchanges = (expected: unknown) =>
       Promise.all([
         map.compareExchange('k', expected, other),

@@ -56,21 +56,25 @@ const ENCODED_UNDEFINED = new Uint8Array(0);
 
 /**
  * Encodes values as JSON in UTF-8. Use it for values whose JSON text is deterministic (objects are written in
- * the order of their keys).
+ * the order of their keys). JSON's conversions apply: a `Date` comes back as text, and `NaN` as null. A write
+ * to a collection, and a machine's command or query, is refused if it has a `Map`, a `Set`, an `Error` or
+ * another built-in object that JSON would empty. A machine's results and snapshots are not checked.
  *
  * `undefined` is encoded as one shared, empty `Uint8Array`, and only that very object decodes as `undefined`.
  * Empty bytes from a file or the network are invalid JSON, so they never become a command. Results and
  * queries may be `void` nevertheless.
  */
 export function jsonCodec<T>(): Codec<T> {
-  return withoutCopies({
-    encode(value) {
-      const text: string | undefined = JSON.stringify(value);
-      return text === undefined ? ENCODED_UNDEFINED : encoder.encode(text);
-    },
-    decode: (bytes) =>
-      (bytes === ENCODED_UNDEFINED ? undefined : JSON.parse(strictDecoder.decode(bytes))) as T,
-  });
+  return withoutCopies<T>({ encode: encodeJson, decode: decodeJson as Codec<T>['decode'] });
+}
+
+function encodeJson(value: unknown): Uint8Array {
+  const text: string | undefined = JSON.stringify(value);
+  return text === undefined ? ENCODED_UNDEFINED : encoder.encode(text);
+}
+
+function decodeJson(bytes: Uint8Array): unknown {
+  return bytes === ENCODED_UNDEFINED ? undefined : JSON.parse(strictDecoder.decode(bytes));
 }
 
 /**

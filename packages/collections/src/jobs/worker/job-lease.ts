@@ -1,6 +1,6 @@
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
-import { runDetached } from '@smalti/core-internal';
+import { describeJsonLoss, findJsonLoss, JsonChange, runDetached } from '@smalti/core-internal';
 import {
   formatJobId,
   type JobTerms,
@@ -13,7 +13,6 @@ import type { CallOptions } from '../../calls/call-options.ts';
 import { integerOf, type Placed, processFailure, subjectGuard } from '../../calls/results.ts';
 import { textToStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
-import { describeJsonLoss, findJsonLoss } from '../../keys/json-losses.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { RENEW_SHARE, SAFE_TTL_SHARE } from '../../locks/claim.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
@@ -285,7 +284,7 @@ export class JobLease {
   progress(value: unknown): Promise<void> {
     const report = this.json('progress', value, MAX_PROGRESS_BYTES);
     // Throwing would fail the attempt for a report such as `0 / 0`.
-    const loss = findJsonLoss(value, true);
+    const loss = findJsonLoss(value, JsonChange.altered);
     if (loss !== null)
       warnOnce(
         this.at,
@@ -373,7 +372,7 @@ export class JobLease {
       const text = textToStored(JSON.stringify(value) ?? '');
       if (text.length > maxBytes)
         throw new RangeError(`it has ${text.length} bytes, and the limit is ${maxBytes}`);
-      const loss = what === 'result' ? findJsonLoss(value, true) : null;
+      const loss = what === 'result' ? findJsonLoss(value, JsonChange.altered) : null;
       if (loss !== null) throw new TypeError(`${describeJsonLoss('result', loss)}; ${JSON_RESULT_ADVICE}`);
       return text;
     } catch (cause) {

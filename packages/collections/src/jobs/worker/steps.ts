@@ -1,4 +1,5 @@
 import { backoffMs, type Clock, SmaltiError } from '@smalti/core';
+import { describeJsonLoss, findJsonLoss, JsonChange } from '@smalti/core-internal';
 import {
   decodeJobNotes,
   decodeSteps,
@@ -10,7 +11,6 @@ import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { isFinalError } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
-import { describeJsonLoss, findJsonLoss } from '../../keys/json-losses.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import { isVersionError, noteStepError, UnrecoverableError } from '../model/job-error.ts';
 import { parseStoredJson } from '../model/job-info.ts';
@@ -213,7 +213,7 @@ export class JobSteps {
     const result = lease.json('step result', value, MAX_STEP_RESULT_BYTES);
     // Failing the step would repeat its effect.
     warnOnce(lease.at, 'step result', () => {
-      const loss = findJsonLoss(value, true);
+      const loss = findJsonLoss(value, JsonChange.altered);
       return (
         loss && `in step ${toText(step.name)}, ${describeJsonLoss('result', loss)}; ${JSON_RESULT_ADVICE}`
       );
