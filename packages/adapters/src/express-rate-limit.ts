@@ -6,8 +6,8 @@ import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 /** The options of {@link SmaltiRateLimitStore}. */
 export interface RateLimitStoreOptions extends TimeoutOption {
   /**
-   * The name of the rate limiter. Stores with the same name share their counts, so each middleware needs its
-   * own name.
+   * The name of the rate limiter. Stores with the same name and window share their counts, so each middleware
+   * needs its own name.
    */
   readonly name: string;
 }
@@ -70,7 +70,7 @@ export class SmaltiRateLimitStore {
     const windowMs = Number(options.windowMs);
     const earlierMs = this.#windowMs ?? windowMs;
     const longerMs = Math.max(earlierMs, windowMs);
-    // A process cannot use one name with two windows.
+    // The longer window is counted under a name of its own, in every release that may share the group.
     const name = longerMs === earlierMs ? this.#name : `${this.#name}:${longerMs}`;
     if (this.#cachedLimiter === undefined || longerMs > earlierMs)
       this.#cachedLimiter = this.#smalti.rateLimiter(name, { limit: MAX_HITS, windowMs: longerMs });

@@ -1,4 +1,5 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import type { KeyspaceClient } from '../src/backend/keyspace-client.ts';
 import { Observers } from '../src/backend/observers.ts';
@@ -11,7 +12,10 @@ export const CLUSTER = 'c1'.repeat(16);
  * Returns a one-node group that applies commands immediately, and the keyspace as a Redis client sees it.
  * @param overrides replaces members of the group's client.
  */
-export function setUp(overrides: Partial<KeyspaceClient> = {}): {
+export function setUp(
+  overrides: Partial<KeyspaceClient> = {},
+  activation = NEWEST_ACTIVATION,
+): {
   readonly collections: Collections;
   readonly machine: KvMachine;
   readonly log: unknown[];
@@ -28,7 +32,7 @@ export function setUp(overrides: Partial<KeyspaceClient> = {}): {
   const { clock, random, process } = new Simulation().node('n1');
   const warnings: string[] = [];
   let passed = 0;
-  const now = () => ({ time: 1_000 + log.length + passed, at: at() });
+  const now = () => ({ time: 1_000 + log.length + passed, at: at(), activation });
   const end = new AbortController();
   const waiting = new Set<() => void>();
   const at = () => ({ index: log.length, term: 1 }) as never;

@@ -98,6 +98,7 @@ export {
   type QueueView,
 } from './types/jobs/views.ts';
 export {
+  LAST_HOLDERS_KEY,
   leaseKey,
   MAX_LOCK_NAME_BYTES,
   TRANSACTION_LOCK_PREFIX,
@@ -106,6 +107,12 @@ export {
   waitersKey,
 } from './types/locks/lock-keys.ts';
 export type { FirstWaiter } from './types/locks/waiters.ts';
+export {
+  findWindow,
+  MAX_OPEN_WINDOWS,
+  type RateWindow,
+  TOO_MANY_WINDOWS,
+} from './types/rate-limits/windows.ts';
 export { decodeRunNote } from './types/schedules/run-note.ts';
 export {
   alreadyRunUntil,
@@ -130,3 +137,4 @@ export {
 } from './types/schedules/views.ts';
 export { decodeScored, encodeScored } from './types/sorted-sets/member.ts';
 export { addDecimals, parseDecimal } from './types/strings/decimal.ts';
+export { deltaForExactSum, fitsNumber, inexactSumIn } from './types/strings/exact-sums.ts';

@@ -1,5 +1,6 @@
 import { type Cursor, type ErrorCode, SmaltiError } from '@smalti/core';
 import {
+  inexactSumIn,
   type KvCondition,
   type KvResult,
   type KvScored,
@@ -67,10 +68,24 @@ export function throwIfError(result: KvResult, where: string): KvResult {
       { outcome: 'not-applied' },
     );
   }
+  const sum = inexactSumIn(result);
+  if (sum !== null) throw inexactSumError(`${where}: the counter`, sum, false);
   const hasWrongType = isWrongType(result);
   const text = hasWrongType ? 'the name is in use by another type of collection' : toText(result.message);
   const reason = hasWrongType ? 'wrong-type' : 'refused';
   throw new SmaltiError('REJECTED', `${where}: ${text}`, { outcome: 'not-applied', details: { reason } });
+}
+
+/**
+ * Returns the error for an increment whose sum a number cannot hold.
+ * @param counter names the value in the message.
+ */
+export function inexactSumError(counter: string, sum: string, isStored: boolean): SmaltiError {
+  const text = `${counter} ${isStored ? 'is now' : 'would become'} ${sum}, which a JavaScript number cannot hold exactly; keep counters below 2^53, or open the collection with { codec: textCodec }, which reads the stored digits, and add to them as a BigInt in update`;
+  return new SmaltiError('ENCODING', text, {
+    outcome: isStored ? 'unknown' : 'not-applied',
+    details: { sum },
+  });
 }
 
 const FINAL_CODES: ReadonlySet<ErrorCode> = new Set([

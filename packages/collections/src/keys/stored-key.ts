@@ -223,7 +223,11 @@ export class StoredKey {
   async executeOn(type: KeyType, command: KvPlainCommand, options: CallOptions): Promise<Placed> {
     const { key } = this;
     const typeCheck: KvStep = type === 'string' ? { op: 'strlen', key } : { op: 'size', key, type };
-    const steps = [typeCheck, command];
+    return await this.executeAll([typeCheck, command], options);
+  }
+
+  /** Applies all steps, or none if one fails, and returns the result of the last. */
+  async executeAll(steps: readonly KvStep[], options: CallOptions): Promise<Placed> {
     const { result, at } = await this.execute(
       { op: 'transaction', whole: true, conditions: [], steps },
       options,

@@ -1,4 +1,11 @@
-import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace/internal/wire';
+import {
+  type KvCommand,
+  type KvResult,
+  LAST_HOLDERS_KEY,
+  latin1Of,
+  leaseKey,
+  waiterRefreshMs,
+} from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { subjectGuard, throwIfError } from '../calls/results.ts';
@@ -10,6 +17,12 @@ export interface Permit {
   /** The holder can rely on the lease until this time on the monotonic clock of this process. */
   readonly until: number;
 }
+
+/**
+ * Why no other holder can have had a permit that this process has given up: its `lease` still runs in the
+ * group, or it is the lock's `last-holder`.
+ */
+export type Proof = 'lease' | 'last-holder' | 'none';
 
 /** The answer to a request that was not granted. */
 export interface Refusal {
@@ -110,6 +123,27 @@ export class Claim {
         ({ result }) => result.kind === 'integer' && result.value === 0,
         () => false,
       );
+  }
+
+  /**
+   * Asks the group whether anyone else has had the permit with this token. The questions go through the log,
+   * behind the writes that the holder has not awaited. It never rejects.
+   *
+   * @param cluster the cluster that has granted the permit. A restored one may have forgotten later grants.
+   */
+  async proveAlone(token: number, cluster: string | null, call: CallOptions): Promise<Proof> {
+    const { client, terms } = this;
+    const holds = (key: string, member: string): Promise<boolean> =>
+      client.execute({ op: 'transaction', conditions: [{ key, member, token }], steps: [] }, call).then(
+        ({ result }) => result.kind === 'results',
+        () => false,
+      );
+    const [hasLease, isLast] = await Promise.all([
+      holds(leaseKey(terms.name), this.holder),
+      holds(LAST_HOLDERS_KEY, terms.name),
+    ]);
+    if (cluster === null || cluster !== client.cluster?.()) return 'none';
+    return hasLease ? 'lease' : isLast ? 'last-holder' : 'none';
   }
 
   async #send(

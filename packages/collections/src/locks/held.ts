@@ -6,11 +6,11 @@ import { isFinalError, processFailure } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import { abortEvent, waitForAny } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
-import { type Claim, type Permit, RENEW_SHARE } from './claim.ts';
+import { type Claim, type Permit, type Proof, RENEW_SHARE } from './claim.ts';
 
 /** The fraction of the TTL after which a failed renewal is retried. */
 const RETRY_TTL_SHARE = 0.1;
-/** The longest wait for the release of a lock that is already lost. */
+/** The longest wait for the release of a lock that is already lost, and for the proof that precedes it. */
 const MAX_RELEASE_MS = 10_000;
 
 interface HeldDeps {
@@ -39,14 +39,16 @@ export class Held implements AsyncDisposable {
    * aborts, and when the lock is lost or released. In the first two cases the lock is still held and renewed,
    * so the work can finish safely.
    */
-  readonly signal: AbortSignal;
+  declare readonly signal: AbortSignal;
   /**
    * Aborts only when the lock is lost, or is no longer renewed because `close()` has timed out. Another
    * process may hold the lock from then on.
    */
-  readonly lostSignal: AbortSignal;
+  declare readonly lostSignal: AbortSignal;
   /** A condition for a transaction: the transaction is applied only if this holder still has the lock. */
-  readonly held: KvCondition;
+  declare readonly held: KvCondition;
+  readonly #condition: KvCondition;
+  readonly #cluster: string | null;
   readonly #claim: Claim;
   readonly #shutdown: Shutdown;
   readonly #stop = new AbortController();
@@ -59,6 +61,51 @@ export class Held implements AsyncDisposable {
   /** The reason why the program may no longer rely on the lock. */
   #error: SmaltiError | null = null;
   #released: Promise<void> | null = null;
+  /** True once the work has read a signal, or `check` has thrown. A loss can then have stopped the work. */
+  #mayObeyLoss = false;
+  #hasReadCondition = false;
+  /** True if `run` can use a proof that a loss was harmless. */
+  #needsProof = false;
+  /** What the group has proved at the release of a lost lock. */
+  #proof: Proof = 'none';
+
+  /** These are own properties, so that a copy such as `{ ...held }` has them. */
+  static readonly #trackedMembers: PropertyDescriptorMap = {
+    signal: tracked((held) => held.#read(held.#stop.signal)),
+    lostSignal: tracked((held) => held.#read(held.#lost.signal)),
+    held: tracked((held) => {
+      held.#hasReadCondition = true;
+      return held.#condition;
+    }),
+  };
+
+  /**
+   * Runs the work of `Lock.run`, and releases the lock.
+   *
+   * @returns the result, and the error of a loss that may have affected the work.
+   * @internal
+   */
+  static async run<T>(
+    held: Held,
+    work: (held: Held) => T | Promise<T>,
+  ): Promise<{ result: T; loss: SmaltiError | null }> {
+    let result: T;
+    held.#needsProof = true;
+    try {
+      result = await work(held);
+      // Work that has obeyed the loss is unfinished, whoever has had the lock.
+      if (held.#mayObeyLoss && held.#lost.signal.aborted) held.#needsProof = false;
+    } catch (error) {
+      held.#needsProof = false;
+      throw error;
+    } finally {
+      await held.release();
+    }
+    // Once the lease has ended in the group, a transaction with the condition `held` is skipped.
+    const isProved = held.#proof === 'lease' || (held.#proof === 'last-holder' && !held.#hasReadCondition);
+    const isHarmless = !held.#lost.signal.aborted || (held.#needsProof && /* mark: run-is-proved */ isProved);
+    return { result, loss: isHarmless ? null : held.#lost.signal.reason };
+  }
 
   /** Instances are created by `Lock`. */
   constructor(claim: Claim, permit: Permit, { shutdown, closing: closeSignal, caller, ended }: HeldDeps) {
@@ -66,9 +113,9 @@ export class Held implements AsyncDisposable {
     this.#claim = claim;
     this.#shutdown = shutdown;
     this.token = permit.token;
-    this.held = { key: leaseKey(terms.name), member: claim.holder, token: permit.token };
-    this.signal = this.#stop.signal;
-    this.lostSignal = this.#lost.signal;
+    this.#condition = { key: leaseKey(terms.name), member: claim.holder, token: permit.token };
+    this.#cluster = client.cluster?.() ?? null;
+    Object.defineProperties(this, Held.#trackedMembers);
     this.#setLeaseEnd(permit.until);
     const closing = (): SmaltiError =>
       new SmaltiError('LOCK_LOST', `${terms.where}: close() was called, so end the work under this lock`, {
@@ -106,7 +153,7 @@ export class Held implements AsyncDisposable {
    */
   check(): void {
     this.#checkLease();
-    if (this.#error !== null) throw this.#error;
+    if (this.#error !== null) throw this.#read(this.#error);
   }
 
   /**
@@ -122,11 +169,20 @@ export class Held implements AsyncDisposable {
     return this.release();
   }
 
+  /** Hands the work something that shows a loss. */
+  #read<T>(evidence: T): T {
+    this.#mayObeyLoss = true;
+    return evidence;
+  }
+
   async #release(): Promise<void> {
     const { client, terms } = this.#claim;
     this.#checkLease();
     if (this.#error !== null) {
-      await this.#shutdown.track(this.#claim.release({ timeoutMs: Math.min(terms.ttlMs, MAX_RELEASE_MS) }));
+      const call = { timeoutMs: this.#needsProof ? MAX_RELEASE_MS : Math.min(terms.ttlMs, MAX_RELEASE_MS) };
+      // The proof is sent first, because the release removes what it examines.
+      const proof = this.#needsProof ? this.#claim.proveAlone(this.token, this.#cluster, call) : this.#proof;
+      [this.#proof] = await this.#shutdown.track(Promise.all([proof, this.#claim.release(call)]));
       return;
     }
     this.#error = this.#notHeldError('it was released');
@@ -168,7 +224,7 @@ export class Held implements AsyncDisposable {
         timeoutMs: Math.max(0, this.#expiresAt - client.clock.now()),
       });
       if (signal.aborted) return;
-      if (until === null) this.#markLost('the group has granted it to another holder');
+      if (until === null) this.#markLost('its lease has ended in the group');
       else this.#setLeaseEnd(until);
     } catch (error) {
       if (signal.aborted) return;
@@ -214,4 +270,14 @@ export class Held implements AsyncDisposable {
   #notHeldError(why: string, cause?: unknown): SmaltiError {
     return new SmaltiError('LOCK_LOST', `${this.#claim.terms.where} is no longer held: ${why}`, { cause });
   }
+}
+
+function tracked(read: (held: Held) => unknown): PropertyDescriptor {
+  return {
+    enumerable: true,
+    configurable: true,
+    get(this: Held) {
+      return read(this);
+    },
+  };
 }

@@ -9,7 +9,7 @@ import {
 import { checkFunction, readOptions } from '../calls/option-checks.ts';
 import { scoredOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
-import type { Held } from './held.ts';
+import { Held } from './held.ts';
 import type { LockTerms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
@@ -95,8 +95,10 @@ export class Lock {
    * ```
    *
    * @throws SmaltiError `LOCK_LOST` if `work` has returned, but the lock was lost before its release. Another
-   *   holder may then have run at the same time. The error's `details.result` is the result of `work`. The
-   *   call also throws the errors of {@link acquire} and of `work`.
+   *   holder may then have run at the same time. The call still resolves if the group proves that nobody else
+   *   has had the lock, unless the loss may have cut the work short: see
+   *   [Losing a lock](docs/guides/locks.md#losing-a-lock). The error's `details.result` is the result of
+   *   `work`. The call also throws the errors of {@link acquire} and of `work`.
    */
   async run<T>(work: (held: Held) => T | Promise<T>, options: CallOptions = {}): Promise<T> {
     checkFunction(this.#terms.where, 'the work', work);
@@ -104,16 +106,9 @@ export class Lock {
     const held = await this.#locks.acquire(this.#terms, call, call.signal);
     // `close` waits for the work even if the lock is lost or released early.
     const end = this.#locks.shutdown.begin();
-    let result: T;
-    try {
-      result = await work(held);
-    } finally {
-      await held.release();
-      end();
-    }
-    if (!(/* mark: run-lost-lock */ held.lostSignal.aborted)) return result;
-    const cause = held.lostSignal.reason as SmaltiError;
-    const text = `${cause.message}. Its work has finished, but another holder may have run at the same time; check the effects of the work, whose result is in details.result`;
+    const { result, loss: cause } = await Held.run(held, work).finally(end);
+    if (!(/* mark: run-lost-lock */ cause)) return result;
+    const text = `${cause.message}. Its work has returned, but the loss may have cut it short, or another holder may have run at the same time; check the effects of the work, whose result is in details.result. If the work blocks the event loop, give the lock a ttlMs that is longer than the work`;
     // The result may be private, and loggers print only enumerable properties.
     const details = Object.defineProperty({}, 'result', { value: result });
     throw new SmaltiError('LOCK_LOST', text, { cause, details });

@@ -1,5 +1,4 @@
 import type { Backend } from '../backend/state-view.ts';
-import { badOption } from '../calls/option-checks.ts';
 import { warnOnce } from '../calls/warnings.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
 import type { RateLimit } from './rate-limit.ts';
@@ -18,8 +17,8 @@ export interface SeenWindow {
 }
 
 /**
- * The first rate that this process has given to a name, and the sample with which later decisions are
- * compared.
+ * The first rate that this process has given to a name and window, and the sample with which later decisions
+ * are compared.
  */
 interface KnownRate {
   readonly rate: RateLimit;
@@ -29,28 +28,23 @@ interface KnownRate {
 const knownRates = new WeakMap<Backend, Map<string, KnownRate>>();
 
 /**
- * Detects two rates that share the counters of one name. A second window in this process is refused, because
- * the shorter window would keep resetting the count of the longer one. The group stores no rate, so a rate of
- * another process shows only in the windows that it opens and fills. That is logged, because a deploy that
- * changes the rate looks the same.
+ * Logs two rates that share their counters. Those are two limits with one name and window, and, until the
+ * activation, also two windows with one name. A rate of another process shows only in the windows that it
+ * opens and fills. Nothing is refused, because a deploy that changes the rate looks the same.
  */
 export class RateConflicts {
   readonly #storedKey: StoredKey;
   readonly #rate: RateLimit;
   readonly #knownRate: KnownRate;
 
-  /** @throws SmaltiError `BAD_OPTION` */
   constructor(at: StoredKey, rate: RateLimit) {
     const names = knownRates.get(at.client) ?? new Map<string, KnownRate>();
     this.#storedKey = at;
     this.#rate = rate;
-    this.#knownRate = names.get(at.key) ?? { rate };
-    if (names.size < MAX_NAMES) knownRates.set(at.client, names.set(at.key, this.#knownRate));
+    const id = `${rate.windowMs} ${at.key}`;
+    this.#knownRate = names.get(id) ?? { rate };
+    if (names.size < MAX_NAMES) knownRates.set(at.client, names.set(id, this.#knownRate));
     const first = this.#knownRate.rate;
-    if (first.windowMs !== rate.windowMs) {
-      const expected = `${first.windowMs}, as for the other limiter of this name in this process, whose counters it shares; give each rate its own name`;
-      throw badOption(at.where, 'windowMs', rate.windowMs, expected);
-    }
     if (first.limit !== rate.limit) this.#warn(`a rate of ${first.limit} in ${first.windowMs} ms`);
   }
 
@@ -61,8 +55,8 @@ export class RateConflicts {
     const isSampled = sample.key === seen.key;
     // A window that has replaced the sampled one has opened after the sample was taken.
     const isNewer = isSampled && seen.used > 0 && seen.time > sample.time && seen.end !== sample.end;
-    if (seen.end - seen.time > windowMs) this.#warn('a longer window in another process');
-    else if (isNewer && seen.end < sample.time + windowMs) this.#warn('a shorter window in another process');
+    if (seen.end - seen.time > windowMs) this.#warn('a longer window');
+    else if (isNewer && seen.end < sample.time + windowMs) this.#warn('a shorter window');
     else if (seen.used > limit) this.#warn('a higher limit in another process');
     if (isSampled || seen.time - sample.time > MAX_SAMPLE_AGE_MS) this.#knownRate.sample = seen;
   }

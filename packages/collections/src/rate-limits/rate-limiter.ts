@@ -1,9 +1,15 @@
 import type { OptionNames } from '@smalti/core-internal';
-import type { KvResult } from '@smalti/keyspace/internal/wire';
+import {
+  findWindow,
+  type KvResult,
+  MAX_OPEN_WINDOWS,
+  type RateWindow,
+  TOO_MANY_WINDOWS,
+} from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
-import { integerOf } from '../calls/results.ts';
+import { integerOf, throwIfError } from '../calls/results.ts';
 import { isWellFormed, type Name, textToStored } from '../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../calls/warnings.ts';
 import { StoredKey } from '../keys/stored-key.ts';
@@ -66,9 +72,9 @@ interface Answer {
  * A rate limiter that all processes share. Each key has a fixed window, which opens with its first request.
  * So up to twice the limit can pass in a short time around the end of a window.
  *
- * Limiters with the same name share their counters. So one process cannot use a name with two values of
- * `windowMs`, and gets `BAD_OPTION` for the second. Two limits with one window, and a different rate in
- * another process, only cause a warning, because a change of the rate looks the same.
+ * Limiters with the same name and the same `windowMs` share their counters, whatever their `limit`. Another
+ * `windowMs` has counters of its own, so a changed window starts at 0. A key can have eight windows open at
+ * once, and a ninth fails with `BAD_OPTION`, so do not compute `windowMs` for each request.
  */
 export class RateLimiter {
   readonly #storedKey: StoredKey;
@@ -127,7 +133,7 @@ export class RateLimiter {
     ).state;
   }
 
-  /** Ends the key's window, so that the key's whole limit is available again. */
+  /** Ends the key's window of this `windowMs`, so that the key's whole limit is available again. */
   async reset(key: Name | number = '', options: CallOptions = {}): Promise<void> {
     await this.#change(
       'refund',
@@ -169,7 +175,13 @@ export class RateLimiter {
     const at = this.#storedKey;
     const window = read.window === undefined ? null : at.whole('window', read.window, 0);
     const command = { op: 'limit', name: at.key, key, how, cost, window, ...this.#rate } as const;
-    return this.#parseAnswer((await at.execute(command, pickCallOptions(read))).result, null);
+    const { result } = await at.client.execute(command, pickCallOptions(read));
+    if (result.kind === 'error' && result.message === TOO_MANY_WINDOWS.message) {
+      const expected = `one of the ${MAX_OPEN_WINDOWS} lengths of this key's open windows: use a fixed length, and for a quota that ends at midnight, put the date into the key`;
+      throw badOption(at.where, 'windowMs', this.#rate.windowMs, expected);
+    }
+    const [applied, used = 0, leftMs = 0, end = 0] = integersOf(throwIfError(result, at.where));
+    return { isApplied: applied === 1, state: this.#toState(used, leftMs), window: end };
   }
 
   /**
@@ -181,18 +193,29 @@ export class RateLimiter {
       { op: 'limitstate', name: this.#storedKey.key, key },
       options,
     );
-    return this.#parseAnswer(result, this.#storedKey.client.time());
+    const [, used = 0, leftMs = 0, end = 0, ...apart] = integersOf(result);
+    const now = Math.max(end - leftMs, this.#storedKey.client.time() ?? 0);
+    const own = apart.length === 0 ? { used, end } : findWindow(toWindows(apart), this.#rate.windowMs, now);
+    const window = own?.end ?? end - leftMs;
+    return { isApplied: false, state: this.#toState(own?.used ?? 0, Math.ceil(window - now)), window };
   }
 
-  /** @param now the group time at which to describe the window; null for the time of the result. */
-  #parseAnswer(result: KvResult, now: number | null): Answer {
-    const [applied, stored = 0, leftMs = 0, window = 0] =
-      result.kind === 'results' ? result.results.map(integerOf) : [];
-    const resetAfterMs = now === null ? leftMs : Math.max(0, Math.min(leftMs, Math.ceil(window - now)));
-    const used = resetAfterMs === 0 ? 0 : stored;
-    const remaining = Math.max(0, this.#rate.limit - used);
-    return { isApplied: applied === 1, state: { used, remaining, resetAfterMs }, window };
+  #toState(stored: number, leftMs: number): RateLimitState {
+    const used = leftMs > 0 ? stored : 0;
+    return { used, remaining: Math.max(0, this.#rate.limit - used), resetAfterMs: Math.max(0, leftMs) };
   }
+}
+
+function integersOf(result: KvResult): number[] {
+  return result.kind === 'results' ? result.results.map(integerOf) : [];
+}
+
+/** Groups the integers that the query appends for each open window. */
+function toWindows(integers: readonly number[]): RateWindow[] {
+  return Array.from({ length: integers.length / 3 }, (_, place) => {
+    const [windowMs = 0, end = 0, used = 0] = integers.slice(3 * place);
+    return { windowMs, end, used };
+  });
 }
 
 /**

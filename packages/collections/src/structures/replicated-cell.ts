@@ -151,8 +151,9 @@ export class ReplicatedCell<V> {
    *
    * @throws SmaltiError `REJECTED` if the cell holds a value that is not a number.
    * @throws SmaltiError `ENCODING` if a number cannot hold the whole sum, which can happen beyond 2^53.
-   * `details.sum` has the exact sum as text. That sum is stored, unless the cell has a `schema`. In a
-   * transaction, the call returns no sum, and stores the exact one without an error.
+   * Nothing is
+   * changed, and `details.sum` has the exact sum as text. A transaction fails likewise, unless the codec
+   * reads the digits as text or as a bigint.
    */
   increment(by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
     return this.#singleValue.increment(by, options);

@@ -1,9 +1,15 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
-import { addDecimals, type KvStep, parseDecimal } from '@smalti/keyspace/internal/wire';
+import {
+  addDecimals,
+  deltaForExactSum,
+  fitsNumber,
+  type KvStep,
+  parseDecimal,
+} from '@smalti/keyspace/internal/wire';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
-import { type Condition, type Exchanged, subjectGuard, textIn } from '../calls/results.ts';
+import { type Condition, type Exchanged, inexactSumError, subjectGuard, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
 import type { Values } from '../keys/values.ts';
@@ -179,31 +185,18 @@ export class SingleValue<V> {
         build: (sum: string, stored) => this.#buildSum(sum, stored === null ? (ttl ?? 'never') : 'keep'),
       });
     const create = ttl === undefined ? [] : [this.#address.write('0', 'nx', ttl)];
-    const steps = [...create, this.#address.add(String(delta))];
-    const done = await this.#storedKey.transact([], steps, pickCallOptions(read)).catch((error) => {
+    // Within a transaction nobody receives the sum, so only a codec that reads it as a number can round it.
+    const needsExactSum = !this.#storedKey.client.isTransaction || this.#codec.readsNumbers;
+    const steps = [...create, this.#address.add(needsExactSum ? deltaForExactSum(delta) : String(delta))];
+    const { result, at } = await this.#storedKey.executeAll(steps, pickCallOptions(read)).catch((error) => {
       throw error instanceof SmaltiError && error.message.endsWith('float')
         ? this.#notANumberError(error)
         : error;
     });
-    const last = done?.results.at(-1);
-    const sum = (last === undefined ? null : textIn(last)) ?? '0';
-    return { at: done?.at ?? 0, value: this.#toExactNumber(sum, true) };
-  }
-
-  /**
-   * Converts a sum, and refuses to round a whole one. The keyspace has no operation that limits a sum, so
-   * without a schema the sum is already stored.
-   */
-  #toExactNumber(sum: string, isStored: boolean): number {
-    const value = Number(sum);
-    if (Number.isSafeInteger(value) || sum.includes('.')) return value;
-    if (Number.isFinite(value) && this.#add(null, value) === sum) return value;
-    const effect = isStored ? `is now ${sum}` : `would become ${sum}`;
-    const text = `${this.#storedKey.where}: ${this.#valueLabel} ${effect}, which a JavaScript number cannot hold exactly; keep counters below 2^53, or store the digits as a string and use update`;
-    throw new SmaltiError('ENCODING', text, {
-      outcome: isStored ? 'unknown' : 'not-applied',
-      details: { sum },
-    });
+    const sum = textIn(result) ?? '0';
+    // Until the activation, the group stores any sum.
+    if (!fitsNumber(sum)) throw inexactSumError(`${where}: ${this.#valueLabel}`, sum, true);
+    return { at: at.index, value: Number(sum) };
   }
 
   /** Adds as the keyspace does, and returns the stored form of the sum. */
@@ -216,7 +209,8 @@ export class SingleValue<V> {
 
   /** The schema's output is dropped, because the value that was added to is already an output. */
   async #buildSum(sum: string, expiry: number | 'keep' | 'never'): Promise<Write<number>> {
-    const value = this.#toExactNumber(sum, false);
+    if (!fitsNumber(sum)) throw inexactSumError(`${this.#storedKey.where}: ${this.#valueLabel}`, sum, false);
+    const value = Number(sum);
     await this.#codec.validated(this.#codec.fromStored(sum));
     return { step: this.#address.write(sum, 'always', expiry), value };
   }

@@ -1,5 +1,6 @@
 import { delayZeroTimers } from '@smalti/config/late-timers';
 import { type ErrorCode, type LogFields, SmaltiError, silentLogger } from '@smalti/core';
+import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { needsVersion, priorityOf } from '@smalti/keyspace/internal';
 import { type SimNode, SimRandom, Simulation } from '@smalti/simulator';
 import type { KeyspaceClient } from '../../src/backend/keyspace-client.ts';
@@ -45,9 +46,12 @@ export interface Process {
 export class LockHarness {
   readonly sim = new Simulation({ seed: 3, microtaskTurns: backend.microtaskTurns });
   readonly machine = new KvMachine();
+  cluster = 'c1'.repeat(16);
   readonly log: KvCommand['op'][] = [];
   /** The active state machine version. */
   version: number = this.machine.version;
+  /** The activation that is in force. */
+  activation = NEWEST_ACTIVATION;
   #jumpedMs = 0;
 
   /**
@@ -62,11 +66,15 @@ export class LockHarness {
     return START_TIME + this.#jumpedMs + Math.floor(this.sim.now);
   }
 
+  get #context() {
+    return { time: this.time, version: this.version, activation: this.activation };
+  }
+
   /** Moves group time ahead, as a leader does when the wall clocks have been set forward. */
   jump(ms: number): void {
     this.#jumpedMs += ms;
-    this.machine.timeJumped(ms, { time: this.time, version: this.version });
-    this.machine.tick({ time: this.time, version: this.version });
+    this.machine.timeJumped(ms, this.#context);
+    this.machine.tick(this.#context);
   }
 
   /**
@@ -74,8 +82,8 @@ export class LockHarness {
    * back.
    */
   setCalendarOffset(ms: number): void {
-    this.machine.setCalendarLead(ms, { time: this.time, version: this.version });
-    this.machine.tick({ time: this.time, version: this.version });
+    this.machine.setCalendarLead(ms, this.#context);
+    this.machine.tick(this.#context);
   }
 
   process(name: string): Process {
@@ -114,7 +122,7 @@ export class LockHarness {
   apply(command: KvCommand): KvResult {
     const { commands } = this.machine;
     this.log.push(command.op);
-    const context = { time: this.time, version: this.version };
+    const context = this.#context;
     const result = this.machine.apply(commands.decode(commands.encode(command)), context);
     this.#tickIfDue();
     return result;
@@ -126,7 +134,7 @@ export class LockHarness {
     if (deadline === null) return;
     this.sim.schedule(deadline - this.time, 'tick', () => {
       if (deadline !== this.machine.nextDeadline(this.version)) return;
-      this.machine.tick({ time: this.time, version: this.version });
+      this.machine.tick(this.#context);
       this.#tickIfDue();
     });
   }
@@ -188,6 +196,7 @@ export class LockHarness {
       time: () => this.time,
       leadMs: () => machine.leadMs,
       ended: process.end.signal,
+      cluster: () => this.cluster,
       applied: () => this.log.length,
       reaches: async () => {},
     };

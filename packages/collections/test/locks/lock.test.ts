@@ -162,9 +162,7 @@ describe('a holder', () => {
     const { member } = held.held as { readonly member: string };
     harness.machine.apply({ op: 'release', name: 'x', holder: member }, { time: harness.time });
     await harness.sim.runFor(TTL);
-    expect(() => held.check()).toThrow(
-      'lock x is no longer held: the group has granted it to another holder',
-    );
+    expect(() => held.check()).toThrow('lock x is no longer held: its lease has ended in the group');
   });
 
   it('holds nothing after a release, or once its process has left or cannot reach the group', async () => {

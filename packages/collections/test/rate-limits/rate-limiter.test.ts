@@ -1,6 +1,6 @@
 import { demandsOf } from '@smalti/keyspace/internal';
 import { describe, expect, it } from 'vitest';
-import type { KvCommand } from '../../src/index.ts';
+import type { KvCommand, RateLimiter } from '../../src/index.ts';
 import { threeProcesses, warningsOf } from '../locks/lock-harness.ts';
 import { setUp } from '../support.ts';
 
@@ -122,24 +122,25 @@ describe('a rate limiter', () => {
     expect(await sim.complete(limiter.get('ada'))).toEqual({ used: 0, remaining: 1, resetAfterMs: 0 });
   });
 
-  it('refuses a second window under one name, and warns once of a second limit', () => {
+  it('warns once of a second limit for one name and window', () => {
     const { collections, warnings } = setUp();
     for (const limit of [3, 3, 9, 9]) collections.rateLimiter('api', { limit, windowMs: 1_500 });
-    expect(() => collections.rateLimiter('api', { limit: 3, windowMs: 60_000 })).toThrow(
-      'windowMs is 60000, but must be 1500',
-    );
+    collections.rateLimiter('api', { limit: 5, windowMs: 60_000 });
     expect(warnings).toEqual([
       expect.stringContaining('9 in 1500 ms shares its counters with a rate of 3 in 1500 ms'),
     ]);
   });
 
   it.each([
-    [{ limit: 3, windowMs: 60_000 }, /a longer window/],
-    [{ limit: 3, windowMs: 500 }, /a shorter window/],
-    [{ limit: 9, windowMs: 1_500 }, /a higher limit/],
-    [RATE, /^$/],
-  ])('notices whether %o in another process is its own rate', async (rate, warning) => {
-    const { sim, a, b } = threeProcesses();
+    [{ limit: 3, windowMs: 60_000 }, 6, /a longer window/],
+    [{ limit: 3, windowMs: 500 }, 6, /a shorter window/],
+    [{ limit: 3, windowMs: 60_000 }, 7, /^$/],
+    [{ limit: 3, windowMs: 500 }, 7, /^$/],
+    [{ limit: 9, windowMs: 1_500 }, 7, /a higher limit/],
+    [RATE, 7, /^$/],
+  ])('notices whether %o shares its counters at activation %i', async (rate, activation, warning) => {
+    const { harness, sim, a, b } = threeProcesses();
+    harness.activation = activation;
     const [other, own] = [a.collections.rateLimiter('api', rate), b.collections.rateLimiter('api', RATE)];
     for (let request = 0; request < 8; request++) {
       await sim.complete(other.consume('ada', { cost: 2 }));
@@ -148,5 +149,61 @@ describe('a rate limiter', () => {
       await sim.runFor(600);
     }
     expect(warningsOf(b)).toMatch(warning);
+  });
+});
+
+describe('two windows of one name', () => {
+  const [SECOND, HOUR] = [
+    { limit: 2, windowMs: 1_000 },
+    { limit: 3, windowMs: 3_600_000 },
+  ];
+
+  it('count, refund and reset apart', async () => {
+    const { collections, machine, pass, tick, warnings } = setUp();
+    const [second, hour] = [collections.rateLimiter('api', SECOND), collections.rateLimiter('api', HOUR)];
+    const used = async () => [(await second.get('ada')).used, (await hour.get('ada')).used];
+    const allowed: boolean[] = [];
+    for (let request = 0; request < 4; request++) {
+      pass(1_000);
+      allowed.push((await second.consume('ada')).allowed, (await hour.consume('ada')).allowed);
+    }
+    expect([allowed.lastIndexOf(true), await used()]).toEqual([6, [1, 3]]);
+    await hour.refund('ada');
+    await second.reset('ada');
+    expect([await used(), warnings]).toEqual([[0, 2], []]);
+    pass(2 * HOUR.windowMs);
+    tick();
+    expect(machine.memory).toBe(0);
+  });
+
+  it('refuse a window that is computed for each request, but not a change of plan', async () => {
+    const { collections, pass } = setUp();
+    const consume = (windowMs: number) =>
+      collections.rateLimiter('api', { limit: 1, windowMs }).consume('ada');
+    for (let left = 60_000; left > 59_992; left--) await consume(left);
+    await expect(consume(59_000)).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      details: { option: 'windowMs' },
+    });
+    expect((await consume(60_000)).allowed).toBe(false);
+    pass(60_000);
+    expect((await consume(59_000)).allowed).toBe(true);
+  });
+
+  it('leave a window that is open at the activation to the limiter that has opened it', async () => {
+    const { harness, sim, a } = threeProcesses();
+    const [second, hour, day] = [SECOND, HOUR, { limit: 9, windowMs: 86_400_000 }].map((rate) =>
+      a.collections.rateLimiter('api', rate),
+    ) as [RateLimiter, RateLimiter, RateLimiter];
+    harness.activation = 6;
+    const { window } = await sim.complete(hour.consume('ada', { cost: 2 }));
+    harness.activation = 7;
+    expect(await sim.complete(second.consume('ada'))).toMatchObject({ allowed: true, used: 1 });
+    await sim.complete(day.consume('ada', { cost: 5 }));
+    expect((await sim.complete(hour.get('ada'))).used).toBe(2);
+    expect(await sim.complete(hour.consume('ada'))).toMatchObject({ allowed: true, used: 3, window });
+    expect((await sim.complete(hour.consume('ada'))).allowed).toBe(false);
+    await sim.complete(hour.reset('ada'));
+    expect(await sim.complete(hour.consume('ada'))).toMatchObject({ used: 1, resetAfterMs: HOUR.windowMs });
   });
 });

@@ -1,3 +1,4 @@
+import { textCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { setUp } from '../support.ts';
 
@@ -37,15 +38,18 @@ describe('compareExchange', () => {
 });
 
 describe.each([
-  ['without a schema', {}, 'unknown'],
-  ['with a schema', { schema: ANY_NUMBER }, 'not-applied'],
-] as const)('increment %s', (_, options, outcome) => {
+  ['without a schema', {}, 7, 'not-applied'],
+  ['before the activation', {}, 6, 'unknown'],
+  ['with a schema', { schema: ANY_NUMBER }, 6, 'not-applied'],
+] as const)('increment %s', (_, options, activation, outcome) => {
   it.each([
     [2 ** 53, 1, '9007199254740993'],
     [-(2 ** 53), -1, '-9007199254740993'],
+    [1e21, 1, '1000000000000000000001'],
+    [1, 1e21, '1000000000000000000001'],
     [1e308, 1e308, `2${'0'.repeat(308)}`],
   ])('does not round %d + %d', async (start, by, sum) => {
-    const { collections, machine } = setUp();
+    const { collections, machine } = setUp({}, activation);
     const [map, cell] = [collections.map<number>('m', options), collections.cell<number>('c', options)];
     await map.set('k', start);
     await cell.set(start);
@@ -60,10 +64,61 @@ describe.each([
     [2 ** 53 - 1, 1, 2 ** 53],
     [1e23, 1e23, 2e23],
     [0.1, 0.2, 0.3],
+    [1, 1e-7, 1.0000001],
     [2 ** 53, 0.5, 2 ** 53],
   ])('returns %d + %d as %d', async (start, by, value) => {
-    const cell = setUp().collections.cell<number>('c', options);
+    const cell = setUp({}, activation).collections.cell<number>('c', options);
     await cell.set(start);
     expect(await cell.increment(by)).toMatchObject({ value });
+  });
+});
+
+describe('a sum beyond 2^53', () => {
+  const [START, SUM] = [Number.MAX_SAFE_INTEGER, '9007199254740993'];
+
+  it('fails a transaction whose codec would round it, but not one that reads digits', async () => {
+    const { collections } = setUp();
+    const [numbers, digits] = [collections.map<number>('m'), collections.map('m', { codec: textCodec })];
+    await numbers.set('k', START);
+    const add = (map: typeof numbers | typeof digits) =>
+      collections.transaction((tx) => {
+        tx.on(collections.vec('log')).push('added');
+        tx.on(map).increment('k', 2);
+      });
+    await expect(add(numbers)).rejects.toMatchObject({
+      code: 'ENCODING',
+      outcome: 'not-applied',
+      details: { sum: SUM },
+    });
+    expect([await numbers.get('k'), await collections.vec('log').size()]).toEqual([START, 0]);
+    await add(digits);
+    expect(await digits.get('k')).toBe(SUM);
+  });
+
+  it('is reached by following the advice of its refusal', async () => {
+    const { collections } = setUp();
+    await collections.cell('c').set(START);
+    await expect(collections.cell('c').increment(2)).rejects.toThrow('{ codec: textCodec }');
+    const digits = collections.cell('c', { codec: textCodec });
+    expect((await digits.update((stored = '0') => String(BigInt(stored) + 2n))).value).toBe(SUM);
+  });
+
+  it.each([
+    ['a Redis transaction', {}, '2E0'],
+    ['a caller that asks for no exact sum', { whole: true }, '2'],
+  ] as const)('is stored for %s', async (_, form, delta) => {
+    const { collections, machine } = setUp();
+    await collections.cell('c').set(START);
+    const steps = [{ op: 'incrbyfloat', key: 'c', delta }] as const;
+    machine.apply({ op: 'transaction', ...form, conditions: [], steps }, { time: 2_000, activation: 7 });
+    expect(machine.query({ op: 'get', key: 'c' })).toMatchObject({ value: SUM });
+  });
+
+  it('with a fraction is refused if it would read as Infinity', async () => {
+    const cell = setUp().collections.cell<number>('c');
+    await cell.set(1e308);
+    await cell.increment(0.5);
+    await expect(cell.increment(1e308)).rejects.toMatchObject({ code: 'ENCODING', outcome: 'not-applied' });
+    expect(await cell.get()).toBe(1e308);
   });
 });

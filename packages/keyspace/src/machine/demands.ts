@@ -2,7 +2,7 @@ import type { Priority, Reserve } from '../operation/operation.ts';
 import type { Touches } from '../operation/touches.ts';
 import { jobsKey } from '../types/jobs/queue-keys.ts';
 import { guardsKey } from '../types/keys/guards.ts';
-import { leaseKey } from '../types/locks/lock-keys.ts';
+import { LAST_HOLDERS_KEY, leaseKey } from '../types/locks/lock-keys.ts';
 import { isRenewal } from './client-facts.ts';
 import { isQueryOpcode, operationOf } from './operations.ts';
 import { canGrow } from './requirements.ts';
@@ -128,6 +128,7 @@ function touchesOfCondition(condition: KvCondition): Touches {
   if (!('token' in condition)) return [['read', key]];
   const name = key.slice(1);
   if (key === leaseKey(name)) return [['lock', name]];
+  if (key === LAST_HOLDERS_KEY) return [['lock', condition.member]];
   if (key === jobsKey(name)) return [['work', name]];
   return key === guardsKey(0) ? [['read', condition.member]] : 'all';
 }

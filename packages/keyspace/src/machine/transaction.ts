@@ -1,5 +1,6 @@
 import { error, type KvResult } from '../operation/result.ts';
 import { type EntryBudget, MAX_ANSWER_BYTES } from './entry-budget.ts';
+import { refuseInexactSum } from './exact-sums.ts';
 import type { LiveDatabases } from './live-database.ts';
 import { operationOf } from './operations.ts';
 import type { ScriptRequest } from './scripts/operations.ts';
@@ -28,8 +29,9 @@ export function* runTransaction(
     // Check the size before running the step. If the step removes a value, its result is the only remaining
     // copy and must not be dropped.
     const bytes = operationOf(step.op).answerBytes?.(databases.at(step.db), step) ?? 0;
-    let result: KvResult = ANSWER_TOO_LONG;
-    if (turn.mayAnswer(bytes))
+    const refusal = whole ? refuseInexactSum(databases.at(step.db), step) : null;
+    let result: KvResult = refusal ?? ANSWER_TOO_LONG;
+    if (refusal === null && turn.mayAnswer(bytes))
       result = runScript !== null && step.op === 'eval' ? yield* runScript(step) : run(step);
     results.push(result);
     if (whole && result.kind === 'error') break;

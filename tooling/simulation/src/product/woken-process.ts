@@ -20,6 +20,12 @@ export function canStopWokenProcess(shape: Shape): boolean {
   return canBeCalm(shape) && (shape.clients === 0 ? shape.durable >= 3 : shape.clients >= 2);
 }
 
+/** Returns two such processes. */
+export function pickStoppableApps({ liveApps, shape, leader, world }: Cluster): readonly [App, App] {
+  const apps = liveApps.filter((app) => (shape.clients > 0 ? !app.isMember : app.host.name !== leader?.id));
+  return world.random.shuffle(apps).slice(0, 2) as [App, App];
+}
+
 /**
  * Pauses or kills the process that a node wakes for a job or a lock, at the moment of the write that wakes
  * it. Another process must then take its turn soon.
@@ -43,7 +49,11 @@ export class WokenProcessFaults {
 
   async stopWorker(): Promise<void> {
     const { world, callMs } = this.#cluster;
-    const [name, apps, stop] = [this.#newName('woken worker'), this.#pickApps(), new AbortController()];
+    const [name, apps, stop] = [
+      this.#newName('woken worker'),
+      pickStoppableApps(this.#cluster),
+      new AbortController(),
+    ];
     const runners: App[] = [];
     const put = (app: App) => app.attempt(app.smalti.queue(name).put(0));
     for (const app of apps) {
@@ -64,7 +74,7 @@ export class WokenProcessFaults {
 
   async stopWaiter(): Promise<void> {
     const { world, callMs } = this.#cluster;
-    const [name, [woken, other]] = [this.#newName('woken waiter'), this.#pickApps()];
+    const [name, [woken, other]] = [this.#newName('woken waiter'), pickStoppableApps(this.#cluster)];
     const lockOf = (app: App) => app.smalti.lock(name, { ttlMs: LOCK_TTL_MS });
     const holders: App[] = [];
     const held = await lockOf(other).acquire();
@@ -80,12 +90,6 @@ export class WokenProcessFaults {
 
   #newName(kind: string): string {
     return `${this.#cluster.prefix}${kind} ${++this.#nameCount}`;
-  }
-
-  #pickApps(): readonly [App, App] {
-    const { liveApps, shape, leader, world } = this.#cluster;
-    const apps = liveApps.filter((app) => (shape.clients > 0 ? !app.isMember : app.host.name !== leader?.id));
-    return world.random.shuffle(apps).slice(0, 2) as [App, App];
   }
 
   /** @param wake makes the write that wakes the process, and checks what follows. */

@@ -14,6 +14,7 @@ import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { decodeToken, encodeToken, newToken, TOKEN_BYTES } from '../../operation/system/token.ts';
 import { addIntegers } from '../../storage/values/integer.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
+import { recordGrant, recordRelease, recordRenewal } from './last-holders.ts';
 import { leaseKey, MAX_LOCK_NAME_BYTES, usesLock } from './lock-keys.ts';
 
 const NAME_TOO_LONG = error(`ERR the name of a lock has at most ${MAX_LOCK_NAME_BYTES} bytes`);
@@ -30,6 +31,8 @@ export const acquire = defineCommand({
   touches: usesLock('write'),
   // A renewal is never refused: a holder that could not renew its lock would lose its work.
   reserve: ({ when }) => (when === 'held' ? null : 'limited'),
+  // A grant also records the lock's last holder.
+  copiedBytes: ({ name, holder, when }) => (when === 'held' ? 0 : name.length + holder.length),
   allowedInTransaction: false,
   batches: false,
   client: { renews: { when: 'held' } },
@@ -46,8 +49,10 @@ export const acquire = defineCommand({
     const at = addIntegers(time, ttl);
     if (at === null) return INVALID_EXPIRY;
     if (name.length > MAX_LOCK_NAME_BYTES) return NAME_TOO_LONG;
-    return system.change(leaseKey(name), 'hash', (holders) => {
+    let isRenewal = false;
+    const result = system.change(leaseKey(name), 'hash', (holders) => {
       const held = holders.get(holder);
+      isRenewal = held !== undefined;
       if (held === undefined && /* mark: renewal-of-lost-lease */ when === 'held') return NONE;
       if (held === undefined && holders.size >= permits)
         return { kind: 'expiry', at: holders.nextExpiry, time };
@@ -56,6 +61,10 @@ export const acquire = defineCommand({
       holders.set(holder, { value, at });
       return { kind: 'integer', value: decodeToken(value) };
     });
+    if (result.kind !== 'integer') return result;
+    if (/* mark: keeps-last-holder */ isRenewal) recordRenewal(system, name, holder, at);
+    else recordGrant(system, name, holder, Number(result.value), at);
+    return result;
   },
 });
 
@@ -71,6 +80,7 @@ export const release = defineCommand({
   fields: { name: text, holder: text },
   events: null,
   run({ system }, { name, holder }) {
+    recordRelease(system, name, holder);
     return system.change(leaseKey(name), 'hash', (holders) => (holders.delete(holder) ? YES : NO));
   },
 });

@@ -14,6 +14,12 @@ export const TRANSACTION_LOCK_PREFIX = '\0transaction\0';
 /** That lock is never renewed, so a dead or slow process delays the others no longer than this. */
 export const TRANSACTION_LOCK_TTL_MS = 1_000;
 
+/**
+ * This hash of the system database has a field for each lock, with the token and the id of its newest holder.
+ * A condition on that token holds until the lock is granted again.
+ */
+export const LAST_HOLDERS_KEY = '#last-holders';
+
 const MAX_REFRESH_MS = 60_000;
 
 /**

@@ -34,6 +34,7 @@ const lock = defineCommand({
   touches: usesLock('write'),
   allowedInTransaction: false,
   reserve: () => 'limited',
+  copiedBytes: ({ name, holder }) => name.length + holder.length,
   batches: false,
   fields: {
     name: text,

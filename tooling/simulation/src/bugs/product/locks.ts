@@ -17,6 +17,22 @@ export const LOCK_BUGS: readonly Bug[] = [
       marks: { 'run-lost-lock': 'false' },
     },
   }),
+  ...bugsFor(forced(['locks'], ['blocked-run', 'blocked-run', 'blocked-run']), /has had its lock/, {
+    'run-needs-no-proof': {
+      what: 'lock.run resolves after a loss without the proof that nobody else has had the lock',
+      marks: { 'run-is-proved': 'true' },
+    },
+    'grant-keeps-last-holder': {
+      what: "A grant does not replace the record of the lock's last holder",
+      marks: { 'keeps-last-holder': "contentAt(system, '#last-holders', 'hash')?.get(name) !== undefined" },
+      symptom: /run ended with resolved/,
+    },
+    'run-is-never-proved': {
+      what: 'lock.run rejects although nobody else has had the lock',
+      marks: { 'run-is-proved': 'false' },
+      symptom: /nobody else has had its lock/,
+    },
+  }),
   ...bugsFor(
     forced(['locks'], ['close', 'hasty-close', 'close', 'hasty-close']),
     /while its work was running/,

@@ -2,11 +2,12 @@ import type { Held, Lock } from 'smalti';
 import type { App } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';
+import { blockRun } from '../locks/blocked-run.ts';
 import { type Grant, LockLedger } from '../locks/ledger.ts';
 import { LockOrderChecker } from '../locks/order.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
-import { canStopWokenProcess, WokenProcessFaults } from '../woken-process.ts';
+import { canStopWokenProcess, pickStoppableApps, WokenProcessFaults } from '../woken-process.ts';
 import { FOREVER_MS, MAX_RECOVERY_MS } from '../world.ts';
 
 interface LockSpec {
@@ -55,6 +56,8 @@ export const workload: Workload = {
     'grant',
     'lost lock',
     'run that outlasts its lease',
+    'blocked run with a rival',
+    'blocked run without a rival',
     'lock held at a close',
     'lock taken by draining work',
     'holder with unawaited writes',
@@ -65,6 +68,7 @@ export const workload: Workload = {
   faults: {
     'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0 },
     'woken-waiter': { suits: canStopWokenProcess },
+    'blocked-run': { suits: canStopWokenProcess },
   },
   create: (cluster) => new LockWorkload(cluster),
 };
@@ -73,6 +77,8 @@ class LockWorkload implements RunningWorkload {
   readonly faults = {
     'dead-waiter': () => this.#killWaiter(),
     'woken-waiter': () => this.#woken.stopWaiter(),
+    'blocked-run': () =>
+      blockRun(this.#cluster, `${this.#cluster.prefix}blocked`, pickStoppableApps(this.#cluster)),
   };
   readonly #woken: WokenProcessFaults;
   readonly #cluster: Cluster;
@@ -86,6 +92,8 @@ class LockWorkload implements RunningWorkload {
   readonly #releasedTokens = new Set<number>();
   /** The leases that the log has ended while their work was running. */
   readonly #outlastedTokens = new Set<number>();
+  /** Those of them whose lock the log has granted again while their work was still running. */
+  readonly #overtakenTokens = new Set<number>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -201,7 +209,7 @@ class LockWorkload implements RunningWorkload {
     order.leave(wait);
   }
 
-  /** Calls `run`, which must reject if its work has outlasted the lease, and only after a loss. */
+  /** Calls `run`, which must reject if another holder got the lock during its work, and only after a loss. */
   async #checkRun(lock: Lock, work: (held: Held) => Promise<void>): Promise<void> {
     const { world } = this.#cluster;
     let finished: Held | undefined;
@@ -222,8 +230,8 @@ class LockWorkload implements RunningWorkload {
       );
     if (!this.#outlastedTokens.delete(finished?.token ?? 0)) return;
     world.count('run that outlasts its lease');
-    if (!isRejected)
-      world.fail('runs-report-losses', 'run resolved although its lease ended during its work');
+    if (this.#overtakenTokens.delete(finished?.token ?? 0) && !isRejected)
+      world.fail('runs-report-losses', 'run resolved although its lease ended and passed on during its work');
   }
 
   /**
@@ -332,6 +340,8 @@ class LockWorkload implements RunningWorkload {
   #onGranted({ lock, token }: Grant): void {
     const { now } = this.#cluster.world.sim;
     this.#grantedAt.set(token, now);
+    for (const [running, work] of this.#workByToken)
+      if (work.lock.name === lock && this.#outlastedTokens.has(running)) this.#overtakenTokens.add(running);
     for (const each of this.#locks) if (each.name === lock) each.changedAt = now;
   }
 
