@@ -493,3 +493,86 @@ it.each([
   await expect(sim.complete(parts.put('job', options as never))).rejects.toThrow(text);
   expect(await sim.complete(Promise.all([parts.size(), batch.status()]))).toEqual([0, undefined]);
 });
+
+describe('a run that has released its held job', () => {
+  const LATE = { code: 'REJECTED', message: expect.stringMatching(/has already released.*batch\.open/) };
+
+  /** Opens a run without members, and takes its held job. */
+  async function release({ batch, wholes, take }: Group) {
+    const run = await batch.open();
+    await wholes.put('whole', { after: run });
+    return { run, held: await take(wholes) };
+  }
+
+  scenario('refuses a late member, and a new run takes it', async (all) => {
+    const { smalti, parts, batch } = all;
+    const { run, held } = await release(all);
+    for (const handle of [run, held.after, smalti.batch('b', { run: run.run })])
+      await expect(parts.put('late', { batch: handle })).rejects.toMatchObject(LATE);
+    const transaction = smalti.transaction((tx) => {
+      tx.on(smalti.cell('c')).set(1);
+      tx.on(parts).put('late', { batch: run });
+    });
+    await expect(transaction).rejects.toMatchObject(LATE);
+    expect([await smalti.cell('c').get(), await parts.size()]).toEqual([undefined, 0]);
+    expect((await parts.put('late', { batch: await batch.open() })).changed).toBe(true);
+  });
+
+  scenario('refuses the put of a member that has already ended', async ({ parts, wholes, take }) => {
+    await parts.put('part', { batch: 'b' });
+    await wholes.put('whole', { after: 'b' });
+    const member = await take();
+    await member.done();
+    await take(wholes);
+    await expect(parts.put('late', { batch: member.batch })).rejects.toMatchObject(LATE);
+  });
+
+  scenario('accepts duplicates, an empty list, held jobs and its name', async (all) => {
+    const { parts, wholes, take } = all;
+    const batch = await all.batch.open();
+    const once = { batch, dedupKey: (value: string) => value, dedupUntil: { afterMs: HOUR_MS } };
+    await parts.put('part', once);
+    await wholes.put('whole', { after: batch });
+    await (await take()).done();
+    await take(wholes);
+    expect((await parts.put('part', once)).changed).toBe(false);
+    await expect(parts.putAll(['part', 'late'], once)).rejects.toMatchObject(LATE);
+    expect((await parts.putAll([], { batch })).ids).toEqual([]);
+    expect((await wholes.put('another', { after: batch })).changed).toBe(true);
+    expect((await parts.put('next run', { batch: 'b' })).changed).toBe(true);
+  });
+
+  scenario('accepts the jobs of a requeued member', async ({ smalti, parts, wholes, take, kill }) => {
+    const { id } = await parts.put('part', { batch: 'b' });
+    await wholes.put('whole', { after: 'b', onBatchFailure: 'run' });
+    await kill();
+    await take(wholes);
+    await parts.retry(id);
+    const member = await take();
+    await smalti.transaction((tx) => {
+      tx.on(parts).put('child', { batch: member.batch });
+      tx.done(member);
+    });
+    expect((await take()).value).toBe('child');
+  });
+
+  scenario(
+    'is none whose held job was cancelled, or has died',
+    async ({ batch, parts, wholes, take, kill }) => {
+      const run = await batch.open();
+      await parts.put('part', { batch: run });
+      await wholes.cancel((await wholes.put('cancelled', { after: run })).id);
+      await wholes.put('dead', { after: run });
+      await kill();
+      expect(await take(wholes)).toBeUndefined();
+      expect((await parts.put('replacement', { batch: run })).changed).toBe(true);
+    },
+  );
+
+  scenario('before activation 7 keeps accepting members', async (all) => {
+    all.harness.activation = 6;
+    const { run } = await release(all);
+    all.harness.activation = 7;
+    expect((await all.parts.put('late', { batch: run })).changed).toBe(true);
+  });
+});

@@ -134,7 +134,8 @@ describe('a dedupKey', () => {
 describe('cancelling a running job', () => {
   it.each([
     ['throws', 'cancelled'],
-    ['returns', 'completed'],
+    ['returns', 'cancelled'],
+    ['calls done', 'completed'],
   ])(
     'aborts its signal at once; if the handler %s, it ends as %s and does not run again',
     async (end, state) => {
@@ -144,6 +145,7 @@ describe('cancelling a running job', () => {
         await untilAborted(job);
         reasons.push(job.signal.reason);
         if (end === 'throws') throw job.signal.reason;
+        if (end === 'calls done') await job.done();
       };
       void markHandled(queueOf(b).work(handle, { concurrency: 2 }));
       const { ids } = await sim.complete(queue.putAll(['a', 'b'], { keepResultMs: 600_000 }));

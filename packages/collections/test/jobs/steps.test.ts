@@ -3,7 +3,7 @@ import { SmaltiError } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
-import { markHandled, type Process, pause, threeProcesses, untilAborted } from '../locks/lock-harness.ts';
+import { markHandled, type Process, pause, threeProcesses } from '../locks/lock-harness.ts';
 
 const down = () => Promise.reject(new Error('down'));
 
@@ -187,7 +187,7 @@ describe('the end of an attempt', () => {
     'a refusal': () => Promise.reject(new SmaltiError('OFFLINE', 'down')),
     retry: (job) => job.retry(),
     giveBack: (job) => job.giveBack(),
-    'the time limit': (job) => untilAborted(job),
+    'the time limit': () => {},
     'a cancellation': (job, { collections }) => collections.queue('q').cancel(job.id, { running: true }),
     'a stop of the worker': (_, __, stop) => {
       stop.abort();

@@ -25,6 +25,7 @@ class Harness {
   readonly log: string[] = [];
   time = 1_000;
   version: number = this.machine.version;
+  activation = 0;
 
   apply(command: KvCommand) {
     this.log.push(hex(kvCommands.encode(command)));
@@ -270,5 +271,21 @@ describe('the sample of batches, steps and deadlines', () => {
       [{ result: '1' }, { reason: 'down' }, { state: 'cancelled' }],
     ]);
     expect(harness.take('top').token).toBe(2_000_000);
+  });
+});
+
+describe('the record of a run that has released its held job', () => {
+  it.each([
+    [6, '032362617463682d72756e7300000100000000000f4240 0001620000000101008827', 'scored'],
+    [7, '032362617463682d72756e7300000100000000000f4240 0001620000000103008827', 'error'],
+  ])('has the same bytes at activation %i', (activation, item, kind) => {
+    const [harness, copy] = [new Harness(), new Harness()];
+    harness.activation = activation;
+    const batch = harness.open('b');
+    harness.apply(put('top', 1, { after: batch }));
+    harness.machine.tick(harness);
+    expect(harness.items.filter((each) => each.startsWith(item.slice(0, 46)))).toEqual([item]);
+    copy.install(harness.items, copy.version);
+    expect(copy.apply(put('q', 1, { op: 'putstrict', batch })).kind).toBe(kind);
   });
 });

@@ -15,6 +15,8 @@ const JOB_TERMS = { attempts: 1_000, leaseMs: 600, maxLostLeases: 3 };
 const STEPS = 900;
 /** The state machine has version 6 before this step. */
 const UPGRADE_STEP = 300;
+/** Activation 6 is in force before this step, and 7 from then on. */
+const ACTIVATION_STEP = 500;
 
 type Put = Extract<KvCommand, { op: 'putlinked' | 'putstrict' }>;
 
@@ -38,6 +40,7 @@ export class BatchRun {
   #time = 1_000_000;
   #leadMs = 0;
   #version = 6;
+  #activation = 6;
 
   constructor(seed: number) {
     this.#random = new SimRandom(`batches ${seed}`);
@@ -73,6 +76,7 @@ export class BatchRun {
     const actions = weighted.flatMap(([weight, action]) => Array.from({ length: weight }, () => action));
     for (let step = 0; step < STEPS; step++) {
       if (step === UPGRADE_STEP) this.#version = this.#machine.version;
+      if (step === ACTIVATION_STEP) this.#activation = 7;
       this.#time += random.below(40);
       // Commands can reach the log before a tick that is due.
       if (random.chance(0.5)) this.#tickIfDue();
@@ -85,7 +89,7 @@ export class BatchRun {
   }
 
   get #context() {
-    return { time: this.#time, version: this.#version };
+    return { time: this.#time, version: this.#version, activation: this.#activation };
   }
 
   #apply(command: KvCommand): KvResult {

@@ -149,6 +149,11 @@ export const BUGS: readonly Bug[] = [
       what: 'A job is released although a member has failed',
       marks: { 'failed-members': '0' },
     },
+    'late-member-joins': {
+      what: 'A run accepts a member after it has released its held job',
+      seed: 2,
+      marks: { 'refuses-late-member': 'false' },
+    },
     'retry-releases': { what: 'Retrying a held job releases it', marks: { 'retry-keeps-hold': 'true' } },
     'requeue-skips-hold': { what: 'A requeued job is not held again', marks: { 'requeue-holds': 'false' } },
     'cancelled-run-holds': {
@@ -160,6 +165,18 @@ export const BUGS: readonly Bug[] = [
       what: 'A run in use gets the alarm for its expiry',
       seed: 27,
       marks: { 'run-references': '0' },
+    },
+  }),
+  ...bugsFor(runBatchSeed, /a valid put to \w+ was refused/, {
+    'release-recorded-early': {
+      what: 'Late members are refused before the activation',
+      seed: 2,
+      marks: { 'records-release-since': '6' },
+    },
+    'requeued-member-cannot-add': {
+      what: 'A run stays closed to the jobs of a requeued member',
+      seed: 13,
+      marks: { 'requeue-reopens': 'RELEASED' },
     },
   }),
   ...bugsFor(runBatchSeed, /jobs-are-released-once:/, {

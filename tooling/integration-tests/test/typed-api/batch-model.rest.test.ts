@@ -18,6 +18,7 @@ it('keeps the rules of batches, steps and deadlines, however their jobs end', { 
     'job that dies with its batch',
     'late free job',
     'late held job',
+    'late member',
     'opened run',
     'put into a cancelled run',
     'released job',

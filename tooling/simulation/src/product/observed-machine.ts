@@ -17,6 +17,8 @@ export interface Entry {
   readonly leadMs?: number;
   /** The active state machine version. */
   readonly version: number;
+  /** The activation that is in force, if any. */
+  readonly activation?: number | undefined;
   readonly command?: KvCommand;
   readonly result?: KvResult;
   /**
@@ -113,11 +115,19 @@ export class ObservedMachine extends KvMachine {
   }
 
   #reportApplied(
-    { at, time, version = 1 }: KvContext,
+    { at, time, version = 1, activation }: KvContext,
     rest: Pick<Entry, 'command' | 'result' | 'jumpMs'>,
   ): void {
     const index = at?.index ?? 0;
     this.keptFrom = Math.min(this.keptFrom, index);
-    this.#observe({ index, machine: this, time, version, leadMs: this.calendarLead(version) ?? 0, ...rest });
+    this.#observe({
+      index,
+      machine: this,
+      time,
+      version,
+      activation,
+      leadMs: this.calendarLead(version) ?? 0,
+      ...rest,
+    });
   }
 }

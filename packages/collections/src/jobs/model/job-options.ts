@@ -214,7 +214,7 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    *
    * A held job is `delayed`, so it does not count in `waiting` or `oldestWaitingAt`, and `cancel` and `drain`
    * remove it. Its `delayMs` counts from the put, not from its release. Once released, the job joins its
-   * queue, behind the other jobs of its `key`. Adding members to the batch afterwards does not hold it again.
+   * queue, behind the other jobs of its `key`. The run then refuses further members.
    *
    * The reference covers [cancelled runs and cycles](docs/reference/jobs.md#puts-into-a-batch).
    */

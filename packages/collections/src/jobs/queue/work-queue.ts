@@ -7,7 +7,7 @@ import {
   pickCallOptions,
   type ReadOptions,
 } from '../../calls/call-options.ts';
-import { badOption, checkFunction } from '../../calls/option-checks.ts';
+import { badOption } from '../../calls/option-checks.ts';
 import { type Changed, parseJson } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
@@ -61,7 +61,14 @@ import { retryDelayMs } from '../worker/retry-delay.ts';
 import { Taker } from '../worker/taker.ts';
 import { abortAtTimeLimit } from '../worker/time-limit.ts';
 import { createJobCheck } from '../worker/validation.ts';
-import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from '../worker/worker.ts';
+import {
+  checkHandler,
+  type ProcessWorkers,
+  WORK_OPTIONS,
+  type Work,
+  Worker,
+  type WorkOptions,
+} from '../worker/worker.ts';
 import { cancel, type Drained, drain, type JobReference, lookUpJob } from './control.ts';
 import { DeadJobs } from './dead-jobs.ts';
 import { type JobEvent, type JobEventOptions, type JobEventsLagged, watchEvents } from './events.ts';
@@ -149,9 +156,9 @@ export class WorkQueue<V, R = unknown> {
 
   /**
    * Runs `work` for each job, until the signal aborts or `close()` is called, and resolves when the running
-   * jobs have ended. A job is acknowledged when `work` resolves. If `work` throws, the job is retried later,
-   * and after its last attempt moves to the dead-letter queue. [Failures](docs/reference/jobs.md#failures)
-   * describes outages and crashes.
+   * jobs have ended. A job is acknowledged when `work` resolves, unless {@link Job.signal} may have stopped
+   * it. If `work` throws, the job is retried later, and after its last attempt moves to the dead-letter
+   * queue. [Failures](docs/reference/jobs.md#failures) describes outages and crashes.
    *
    * @example
    * ```ts
@@ -162,7 +169,7 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
-    checkFunction(this.#storedKey.where, 'the handler', work);
+    checkHandler(this.#storedKey.where, work);
     const read = this.#storedKey.options(options, WORK_OPTIONS);
     const { terms, extras, backoff, tracing } = this.#defaults;
     const check = createJobCheck(this.#storedKey, this.#codec, read.validate);
@@ -340,7 +347,8 @@ export class WorkQueue<V, R = unknown> {
    *
    * With `running: true`, the call also cancels a running job:
    *
-   * - `job.signal` aborts. The job ends as cancelled, unless its handler still completes it.
+   * - `job.signal` aborts. The job ends as cancelled, unless its handler calls `job.done`, or returns
+   *   without having read the signal.
    * - The job counts against the concurrency limits until its handler ends.
    * - Its `dedupKey` is free at once, but the next job with that key waits until the handler ends. This rule
    *   does not apply to a key with `dedupUntil: { afterMs }`.

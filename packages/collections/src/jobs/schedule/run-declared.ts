@@ -1,10 +1,10 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
 import { withSignal } from '@smalti/core-internal';
-import { badOption, checkFunction } from '../../calls/option-checks.ts';
+import { badOption } from '../../calls/option-checks.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';
-import type { ProcessWorkers, WorkOptions } from '../worker/worker.ts';
+import { checkHandler, type ProcessWorkers, type WorkOptions } from '../worker/worker.ts';
 import type { Interval, ScheduleOptions } from './schedule-types.ts';
 import { Scheduler } from './scheduler.ts';
 import { resolveTiming, TIMING_OPTIONS, type Timing } from './timing.ts';
@@ -48,7 +48,7 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
       expression,
       'a string or { everyMs }: call schedule(name, expression, handler)',
     );
-  checkFunction(at.where, 'the handler', handler as () => void);
+  checkHandler(at.where, handler as () => void);
   const options = at.options(call.options, SCHEDULE_OPTIONS);
   const { timeZone, graceMs, missed, overlap, onTimeLimit = 'wait', signal, ...jobOptions } = options;
   // The worker would check this too late: an invalid call must not supersede the declaration of other

@@ -50,7 +50,9 @@ export class JobLease {
     | {
         readonly isRunning: boolean;
         readonly isRecording: boolean;
+        readonly hasForgotten: boolean;
         settled(effectsMs: number): Promise<void>;
+        awaitForgotten(): Promise<void>;
       }
     | undefined;
   /** The slots of the worker that runs the job and renews its lease; undefined for a job from `take`. */
@@ -61,6 +63,14 @@ export class JobLease {
   hasFailed = false;
   /** True once the group has confirmed the job's completion by {@link done} or by a transaction. */
   isCompleted = false;
+  /** True once the handler has read `job.signal`. */
+  isSignalRead = false;
+  /** True once it has done so outside its steps, any of which may then use the signal. */
+  isSignalShared = false;
+  /** True once `job.lost`, or the error of a step, has reported an interruption to the handler. */
+  hasReportedInterruption = false;
+  /** Sends the outcome that the handler has chosen, by `done`, `retry` or `giveBack`. */
+  chosenOutcome: (() => Promise<void>) | null = null;
   readonly #shutdown: Shutdown;
   readonly #checkSubject: () => void;
   readonly #cancellations: Cancellations;
@@ -140,6 +150,11 @@ export class JobLease {
   /** True if `signal` has reported that the job was cancelled. */
   get isCancelled(): boolean {
     return this.#isCancelled;
+  }
+
+  /** True if the handler could know that it was interrupted, and so may have returned without its work. */
+  get mayHaveStopped(): boolean {
+    return this.hasReportedInterruption || (this.isSignalRead && this.#abortReason !== undefined);
   }
 
   get isEnded(): boolean {

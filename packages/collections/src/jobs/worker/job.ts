@@ -165,6 +165,9 @@ export class Job<V> {
    *   `Promise.race` of steps keeps its winner.
    * - A name has up to 256 bytes. An attempt can use each name once, but may reuse the name of a step that
    *   has thrown.
+   * - A step that returns after {@link signal} has aborted may have stopped early. It throws and is not
+   *   stored if the handler has read `signal` in that step, or outside all steps.
+   * - The worker awaits a step that the handler has forgotten to await.
    * - Stored results survive `giveBack` and a requeue, and are deleted with their job.
    * - If a result cannot be stored, the job moves to the dead-letter queue, because every retry would repeat
    *   the step's effect.
@@ -186,20 +189,21 @@ export class Job<V> {
   step<T>(name: string, run: () => T | PromiseLike<T>): Promise<JsonForm<T>> {
     this.#steps ??= new JobSteps(this.#lease);
     this.#lease.steps = this.#steps;
-    const result = this.#steps.run(name, run).catch((error) => {
-      // Once the attempt is over, the handler may never await this step. Its error must not end the process.
-      if (this.#lease.hasFailed || this.#lease.isEnded) result.catch(() => {});
-      throw error;
-    }) as Promise<JsonForm<T>>;
-    return result;
+    return this.#steps.start(name, run) as Promise<JsonForm<T>>;
   }
 
   /**
    * Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out
-   * waiting for the job. A handler that stops early should throw. A client with 768 or more subscriptions
-   * starts to watch for cancellations only when this property is first read, which takes a round trip.
+   * waiting for the job. If a handler has read this property, and returns after the signal has aborted, its
+   * job is not completed, because the handler may have stopped early. Call {@link done} to complete it
+   * anyway.
+   *
+   * A client with 768 or more subscriptions starts to watch for cancellations only when this property is
+   * first read, which takes a round trip.
    */
   get signal(): AbortSignal {
+    this.#lease.isSignalRead = true;
+    if (!this.#steps?.noteSignalRead()) this.#lease.isSignalShared = true;
     return this.#lease.signal;
   }
 
@@ -210,10 +214,13 @@ export class Job<V> {
 
   /**
    * True if another worker may have the job. This property reads the clock, so it is up to date even after
-   * the event loop was blocked, when `signal` may not have aborted yet.
+   * the event loop was blocked, when `signal` may not have aborted yet. A handler that has read true does not
+   * complete its job by returning.
    */
   get lost(): boolean {
-    return this.#lease.isLost;
+    const { isLost } = this.#lease;
+    this.#lease.hasReportedInterruption ||= isLost;
+    return isLost;
   }
 
   /**
@@ -223,6 +230,7 @@ export class Job<V> {
   async done(options: DoneOptions = {}): Promise<void> {
     const call = this.#lease.at.callOf(options, DONE_OPTIONS);
     this.#warnIfResultDropped(options.result);
+    this.#lease.chosenOutcome = () => this.#lease.done({}, options.result);
     await this.#lease.done(call, options.result);
   }
 
@@ -253,12 +261,10 @@ export class Job<V> {
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
     const failure = thrown === undefined ? failureFromReason('') : toFailure(thrown);
     const stated = typeof reason === 'string' ? failureFromReason(reason) : failure;
-    await this.#lease.fail(
-      delay,
-      { ...failure, reason: stated.reason },
-      pickCallOptions(call),
-      this.#steps?.othersSettled(),
-    );
+    const fail = (given: CallOptions, ready?: Promise<void>) =>
+      this.#lease.fail(delay, { ...failure, reason: stated.reason }, given, ready);
+    this.#lease.chosenOutcome = () => fail({});
+    await fail(pickCallOptions(call), this.#steps?.othersSettled());
   }
 
   /**
@@ -280,10 +286,9 @@ export class Job<V> {
   async giveBack(delayMs?: number): Promise<void> {
     // A program may use this method as a listener, which receives an error or an event.
     const given: unknown = delayMs;
-    await this.#lease.giveBack(
-      given instanceof Error || 'target' in Object(given) ? 0 : this.#parseDelay(delayMs),
-      this.#steps?.othersSettled(),
-    );
+    const delay = given instanceof Error || 'target' in Object(given) ? 0 : this.#parseDelay(delayMs);
+    this.#lease.chosenOutcome = () => this.#lease.giveBack(delay);
+    await this.#lease.giveBack(delay, this.#steps?.othersSettled());
   }
 
   /** @internal The transaction step with which `tx.done` acknowledges the job. */

@@ -25,6 +25,8 @@ const MAX_RECORD_RETRY_MS = 2_000;
 interface RunningStep {
   readonly name: string;
   readonly isNested: boolean;
+  /** True if this effect, or one that encloses it, has read `job.signal`. */
+  hasSignal: boolean;
   /** The size of the result; null while the effect runs. */
   resultBytes: number | null;
   /**
@@ -41,6 +43,21 @@ interface SettleWaiter {
   readonly settle: () => void;
 }
 
+/** The promise of a step. Unlike a plain promise, it can tell whether anything awaits it. */
+class StepPromise extends Promise<unknown> {
+  static override readonly [Symbol.species] = Promise;
+  isAwaited = false;
+
+  // biome-ignore lint/suspicious/noThenProperty: `await` calls this method of a subclass.
+  override then<Fulfilled = unknown, Rejected = never>(
+    onFulfilled?: ((value: unknown) => Fulfilled | PromiseLike<Fulfilled>) | null,
+    onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
+  ): Promise<Fulfilled | Rejected> {
+    this.isAwaited = true;
+    return super.then(onFulfilled, onRejected);
+  }
+}
+
 /**
  * The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its
  * lease can add to them.
@@ -55,6 +72,7 @@ export class JobSteps {
   /** The names of the steps that are running or have finished in this attempt. */
   readonly #usedNames = new Set<string>();
   readonly #running = new Set<RunningStep>();
+  readonly #promises: StepPromise[] = [];
   readonly #changed = new Notifier();
   /** The calls that wait for their turn to settle, ordered by position. */
   readonly #settleQueue: SettleWaiter[] = [];
@@ -86,7 +104,40 @@ export class JobSteps {
     return this.#stepsBeingRecorded.length > 0;
   }
 
-  async run(name: string, effect: () => unknown): Promise<unknown> {
+  /** True if the handler has started a step whose promise nothing awaits. */
+  get hasForgotten(): boolean {
+    return this.#promises.some(({ isAwaited }) => !isAwaited);
+  }
+
+  /** Records that the running effects have read `job.signal`. Returns false if the read is outside them. */
+  noteSignalRead(): boolean {
+    const readers = this.#enclosingSteps ?? [];
+    for (const step of readers) step.hasSignal = true;
+    return readers.length > 0;
+  }
+
+  /** Starts a step, or returns the result that an earlier attempt has recorded. */
+  start(name: string, effect: () => unknown): Promise<unknown> {
+    const lease = this.#lease;
+    const result = this.#run(name, effect).catch((error) => {
+      lease.hasReportedInterruption ||= lease.isLost || lease.isCancelled;
+      // The worker reports the error of a step that the handler never awaits. It must not end the process.
+      if (lease.slots !== undefined || lease.hasFailed || lease.isEnded)
+        Promise.prototype.then.call(promise, undefined, () => {});
+      throw error;
+    });
+    const promise = new StepPromise((resolve) => resolve(result));
+    this.#promises.push(promise);
+    return promise;
+  }
+
+  /** Waits for the steps that the handler has started and never awaited, and throws the first error. */
+  async awaitForgotten(): Promise<void> {
+    // A forgotten step can start and forget further ones, which this loop visits too.
+    for (const promise of this.#promises) if (!promise.isAwaited && !this.#lease.isEnded) await promise;
+  }
+
+  async #run(name: string, effect: () => unknown): Promise<unknown> {
     const where = `${this.#lease.at.where}: job ${this.#lease.id}`;
     const step = toStored(name, `${where}: the name of a step`);
     checkFunction(where, `the second argument of step ${name}`, effect);
@@ -181,7 +232,8 @@ export class JobSteps {
   }
 
   async #runAndRecord(name: string, isNested: boolean, effect: () => unknown): Promise<string> {
-    const step: RunningStep = { name, isNested, resultBytes: null, endsAttempt: false };
+    const hasSignal = this.#enclosingSteps?.some((each) => each.hasSignal) === true;
+    const step: RunningStep = { name, isNested, hasSignal, resultBytes: null, endsAttempt: false };
     this.#running.add(step);
     try {
       const value = await runInside(step, effect).catch((error) => {
@@ -190,6 +242,8 @@ export class JobSteps {
         noteStepError(error);
         throw error;
       });
+      // The record would make the next attempt skip the work that the effect has left undone.
+      this.#throwIfInterrupted(step);
       const result = await this.#record(step, value).catch((cause: SmaltiError) => {
         if (cause.code !== 'ENCODING' && cause.details?.reason !== 'refused') throw cause;
         // Every retry would repeat the effect, and fail in the same way.
@@ -205,6 +259,13 @@ export class JobSteps {
       this.#running.delete(step);
       this.#changed.notify();
     }
+  }
+
+  #throwIfInterrupted({ hasSignal }: RunningStep): void {
+    const lease = this.#lease;
+    if (!lease.mayHaveStopped || lease.isCompleted) return;
+    if (hasSignal || lease.isSignalShared || lease.hasReportedInterruption) lease.signal.throwIfAborted();
+    if (lease.hasReportedInterruption) lease.checkActive();
   }
 
   /** Records a result after those of the effects that ended earlier, and returns its stored form. */

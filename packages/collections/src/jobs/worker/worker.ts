@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import { captureContext, type OptionNames } from '@smalti/core-internal';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/internal/wire';
-import { badOption, wholeNumber } from '../../calls/option-checks.ts';
+import { badOption, checkFunction, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Schema, Values } from '../../keys/values.ts';
@@ -81,6 +81,20 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
  * {@link WorkQueue.result} fails with the reason `result-dropped`.
  */
 export type Work<V> = (job: Job<V>) => unknown;
+
+const GENERATOR_ADVICE = 'whose body does not run when it is called: use an ordinary or async function';
+
+/** @throws SmaltiError `BAD_OPTION` unless calling `handler` runs its body. */
+export function checkHandler(where: string, handler: Work<never>): void {
+  checkFunction(where, 'the handler', handler);
+  if (!Object.prototype.toString.call(handler).endsWith('GeneratorFunction]')) return;
+  const text = `${where}: the handler is a generator function, ${GENERATOR_ADVICE}`;
+  throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+}
+
+function isGenerator(result: unknown): boolean {
+  return typeof result === 'object' && Object.prototype.toString.call(result).endsWith('Generator]');
+}
 
 /** The state that all queues and workers of a process share. */
 export class ProcessWorkers {
@@ -283,16 +297,17 @@ export class Worker<V> {
       // A handler that waits for a record or for a slot does not ignore its signal.
       if (this.#slots.isHeldBy(lease) && !lease.steps?.isRecording) this.#handleOverrun(ended, lease);
     };
-    const attempt = (): unknown => (limitMs === 0 ? run() : withinTimeLimit(lease, limitMs, run, abandon));
+    const limit = (work: () => unknown): unknown =>
+      limitMs === 0 ? work() : withinTimeLimit(lease, limitMs, work, abandon);
+    const attempt = (): unknown => limit(run);
     try {
       const result = await (this.#tracing === null ? attempt() : this.#tracing.during(job, lease, attempt));
+      if (lease.steps?.hasForgotten) await limit(() => lease.steps?.awaitForgotten());
+      if (isGenerator(result))
+        throw new TypeError(`the handler has returned a generator, ${GENERATOR_ADVICE}`);
       if (result !== undefined && this.#defaults.keepResultMs > 0 && lease.job.extras.keepResultMs === 0)
         warnOfIneffective(lease.at, 'keepResultMs');
-      if (!lease.isEnded || lease.isCompleted) this.#slots.noteCompletion();
-      // A handler that returns after the close timeout may have returned early because of its signal.
-      return timedOut.aborted
-        ? () => lease.giveBack()
-        : () => lease.doneAmong(this.#taker.completions, result);
+      return this.#handleReturn(lease, result);
     } catch (thrown) {
       lease.hasFailed = true;
       if (lease.steps?.isRunning) await lease.steps.settled(isAbandoned ? 0 : lease.terms.leaseMs);
@@ -315,6 +330,19 @@ export class Worker<V> {
     const text = `${at.where}: the handler of job ${id} ignores job.signal after its time limit, and ${fate}`;
     at.client.logger.warn(text, { queue: toText(at.key), job: id });
     if (!this.#abandonsHandlers) this.#slots.holdUntil(ended);
+  }
+
+  /** Returns the call that records the outcome of a handler that has returned. */
+  #handleReturn(lease: JobLease, result: unknown): () => Promise<void> {
+    if (!lease.isEnded || lease.isCompleted) this.#slots.noteCompletion();
+    if (this.#process.shutdown.timedOut.aborted) return () => lease.giveBack();
+    // The command of that outcome may have failed.
+    if (lease.chosenOutcome !== null) return lease.chosenOutcome;
+    if (lease.isEnded || !(/* mark: may-have-stopped */ lease.mayHaveStopped))
+      return () => lease.doneAmong(this.#taker.completions, result);
+    if (lease.isCancelled) return () => lease.giveBack();
+    // The lease runs out in the group too. Unlike `giveBack`, that counts, so the job cannot repeat for ever.
+    return async () => lease.reportUnsettled('its handler may have stopped early');
   }
 
   /** Logs a failed attempt, and returns the call that records it. */

@@ -51,9 +51,11 @@ export interface HeldJobEntry {
 
 /**
  * A run is decided when a job stops waiting for it, for whatever reason. It then ends with its last member. A
- * cancelled run has ended at once.
+ * cancelled run has ended at once. A released run is a decided one whose held job was allowed to start.
  */
-const [OPEN, DECIDED, CANCELLED] = [0, 1, 2];
+const [OPEN, DECIDED, CANCELLED, RELEASED] = [0, 1, 2, 3];
+/** A run whose held job was released before this activation is only decided, and accepts late members. */
+const RECORDS_RELEASE_SINCE = 7;
 
 /** A run's record. The properties are stored in this order. */
 function decodeRun(text: string) {
@@ -132,11 +134,16 @@ export class BatchRun {
   /** True if the next member that is put by name starts a new run. */
   get hasEnded(): boolean {
     const { phase, unfinished } = this.record;
-    return /* mark: cancel-ends-run */ phase === CANCELLED || (phase === DECIDED && unfinished === 0);
+    return /* mark: cancel-ends-run */ phase === CANCELLED || (phase !== OPEN && unfinished === 0);
   }
 
   get isCancelled(): boolean {
     return this.record.phase === CANCELLED;
+  }
+
+  /** True if a held job was released, and no member has been requeued since. */
+  get isReleased(): boolean {
+    return this.record.phase === RELEASED;
   }
 
   /** The group time of the last change, rounded up to a second. Only a run without references has one. */
@@ -194,6 +201,9 @@ export class BatchRun {
       record[COUNTER_BY_STATE[before.state]]--;
       record[COUNTER_BY_STATE[state]]++;
       record.references += references;
+      // A requeued member may add further members.
+      if (state === 'unfinished' && record.phase === RELEASED)
+        record.phase = /* mark: requeue-reopens */ DECIDED;
     });
   }
 
@@ -215,6 +225,14 @@ export class BatchRun {
     this.#update((record) => {
       if (record.phase === OPEN) record.phase = DECIDED;
       if (this.#heldJobs.size === 0) record.isCancelling = 0;
+    });
+  }
+
+  /** Records that a held job was allowed to start, so that it can no longer wait for a new member. */
+  markReleased(): void {
+    if (this.#system.activation < /* mark: records-release-since */ RECORDS_RELEASE_SINCE) return;
+    this.#update((record) => {
+      if (record.phase === DECIDED) record.phase = RELEASED;
     });
   }
 

@@ -69,9 +69,10 @@ function decideHeldJob(queue: StoredQueue, run: BatchRun, hold: HeldJobEntry, bu
   // The job may have been deleted with its queue.
   if (job === null) return;
   if (isCancelling === 1) queue.cancel(job);
-  else if (/* mark: failed-members */ failed === 0 || queue.links.of(job.id).runsAnyway)
+  else if (/* mark: failed-members */ failed === 0 || queue.links.of(job.id).runsAnyway) {
+    run.markReleased();
     queue.releaseHold(job, hold);
-  else queue.buryUnstarted(job, failureReason(name, failed, completed + failed));
+  } else queue.buryUnstarted(job, failureReason(name, failed, completed + failed));
 }
 
 /** The reason is part of the replicated state, so its wording must never change. */

@@ -61,6 +61,7 @@ const SHARED_PUT_DEFINITION = {
  *   `dedupKeys` that are held.
  * - From machine version 7, a put whose `batch` has the number of a cancelled run changes nothing, and
  *   returns 0.
+ * - A put whose `batch` has the number of a released run is refused, unless it adds no job.
  * - The jobs are held until `after` has no unfinished member. An opened run refuses them once it is
  *   cancelled.
  * - A job dies unless it is taken within `startWithin` milliseconds, and before the calendar time `startBy`.
@@ -134,6 +135,8 @@ function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCance
   );
   // A producer that repeats its puts after the run has ended must not leave an empty run for its held job.
   const isRepeated = holders.length > 0 && !holders.includes(undefined);
+  if (batch?.run && payloads.length > 0 && !isRepeated && /* mark: refuses-late-member */ found?.isReleased)
+    return releasedError(batch);
   const joined = batch?.run === 0 && found?.hasEnded && !isRepeated ? null : found;
   const conflict = holders.slice(0, payloads.length).findIndex((id) => {
     if (id === undefined || !queue.has(id)) return false;
@@ -161,6 +164,12 @@ function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCance
 function cancelledError({ name, run }: RunReference): KvError {
   return error(
     `ERR no job was added: run ${run} of batch ${name} was cancelled; start a new run with batch.open()`,
+  );
+}
+
+function releasedError({ name, run }: RunReference): KvError {
+  return error(
+    `ERR no job was added: run ${run} of batch ${name} has already released a job that waited for it; put all members before the held job, or start a new run with batch.open()`,
   );
 }
 

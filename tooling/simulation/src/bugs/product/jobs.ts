@@ -34,6 +34,13 @@ export const JOB_BUGS: readonly Bug[] = [
       },
     },
   ),
+  ...bugsFor(forced(['jobs'], ['partition']), /an unfinished job was acknowledged/, {
+    'stopped-job-completes': {
+      what: 'A handler that returns at its aborted signal completes its job',
+      seed: 29,
+      marks: { 'may-have-stopped': 'false' },
+    },
+  }),
   ...bugsFor(forced(['jobs'], ['partition']), /^one-job-holder:/, {
     'job-lease-is-short': {
       what: 'The group grants a shorter job lease than the worker assumes',

@@ -21,6 +21,8 @@ export interface BatchRun extends RunReference {
   readonly members: LedgerJob[];
   /** True if a job has stopped waiting for the run since the last put by its name. */
   isDecided: boolean;
+  /** True if a held job was released since the activation and the last requeue of a member. */
+  isReleased?: boolean;
   isCancelled?: boolean;
   /** The retention of a run that was opened. */
   readonly keepMs?: number;
@@ -80,6 +82,7 @@ export class BatchLedger {
   time = 0;
   leadMs = 0;
   version = 0;
+  activation = 0;
   readonly #newestRuns = new Map<string, BatchRun>();
   readonly #reporter: Reporter;
 
@@ -220,7 +223,9 @@ export class BatchLedger {
         job.after?.name !== put.after?.name ||
         missesMembers(job, this.#findRun(put.after)),
     );
-    if (!hasConflict && !this.#isInvalidPut(put))
+    const isLate = put.batch?.run !== 0 && run?.isReleased && !isRepeated;
+    if (isLate) this.#reporter.count('late member');
+    else if (!hasConflict && !this.#isInvalidPut(put))
       this.#reporter.fail('batches-are-counted', `a valid put to ${put.name} was refused`);
   }
 
@@ -272,6 +277,8 @@ export class BatchLedger {
           `${formatJob(holder)} has absorbed a put with other batches`,
         );
       if (score === 0) continue;
+      if (batch?.isReleased)
+        this.#reporter.fail('held-jobs-wait', `job ${formatJobId(id)} has joined a run after its release`);
       if (holder) {
         this.#reporter.count(`debounced ${holder.state} job`);
         Object.assign(holder, replaceable);
@@ -361,6 +368,7 @@ export class BatchLedger {
     if (job.state !== 'dead') return;
     job.state = job.after ? 'held' : 'free';
     job.outcome = 'unfinished';
+    if (job.batch) job.batch.isReleased = false;
     this.#reporter.count(`requeued ${job.state} job`);
   }
 

@@ -62,10 +62,10 @@ export class BatchOracle {
   }
 
   observe(entry: Omit<Entry, 'index'>): void {
-    const [{ ledger }, { machine, time, version, leadMs = 0 }] = [this, entry];
+    const [{ ledger }, { machine, time, version, activation = 0, leadMs = 0 }] = [this, entry];
     const [steps, isTick] = [this.#stepsOf(entry), entry.command === undefined];
     if (steps.length === 0 && !isTick) return;
-    Object.assign(ledger, { time, leadMs, version });
+    Object.assign(ledger, { time, leadMs, version, activation });
     for (const { batch, after } of ledger.jobs.values())
       for (const run of [batch, after]) if (run) run.usedAt = time;
     for (const { step, result } of steps)
@@ -129,6 +129,7 @@ export class BatchOracle {
     if (found === 'free') {
       if (verdict !== 'free') return false;
       this.#reporter.count('released job');
+      if (job.after && ledger.activation >= 7) job.after.isReleased = true;
       ledger.release(job);
     } else if (found === 'gone' && job.isCancelled) ledger.remove(job, 'cancelled');
     else if (job.state === 'dead' && ledger.trimmedQueues.has(job.queue)) ledger.remove(job, 'deleted');

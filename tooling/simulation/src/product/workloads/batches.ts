@@ -50,9 +50,9 @@ export const workload: Workload = {
   create: (cluster) => new BatchWorkload(cluster),
 };
 
-/** A run can expire or be cancelled between two puts. The oracle judges the refusal. */
+/** A run can expire, be cancelled or release a job between two puts. The oracle judges the refusal. */
 function allowLostRun(error: Error): void {
-  if (!/was (not found|cancelled)/.test(error.message)) throw error;
+  if (!/was (not found|cancelled)|has already released/.test(error.message)) throw error;
 }
 
 class BatchWorkload implements RunningWorkload {

@@ -196,6 +196,8 @@ class JobWorkload implements RunningWorkload {
       const signal = random.chance(0.5) ? job.signal : undefined;
       if (isLong) this.target = app;
       await app.sleep(10 + random.between(0, isLong ? 1.5 * LEASE_MS : 100), signal);
+      // A handler that obeys its signal may throw or return.
+      if (signal?.aborted && job.value % 2 === 0) return;
       signal?.throwIfAborted();
       if (
         tracked.kind === 'failing' ||
