@@ -41,6 +41,7 @@ import {
 import { checkSignal } from './api/wait-for.ts';
 import { awaitCallback } from './async/await-callback.ts';
 import { findGenesisEntryInLog } from './bootstrap/bootstrap.ts';
+import { refuseUnsetPeers } from './bootstrap/bootstrap-check.ts';
 import { refuseLogUnderOtherId, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
 import { StoredClusters } from './bootstrap/stored-clusters.ts';
 import {
@@ -253,16 +254,12 @@ export class Node implements SmaltiNode {
     const named = parsePeers(join.peers ?? {});
     if (bootstrap && named.size === 0) named.set(this.id, transport.address);
     const { preference = 'normal', policy = autopilot() } = join;
-    const hooks = checkedHooks({ ...join, policy }, platform.logger);
+    const hasUnsetPeers = bootstrap && 'peers' in join && join.peers == null;
+    const hooks = checkedHooks({ ...join, policy, ...(hasUnsetPeers && { checkBootstrap: refuseUnsetPeers }) }, platform.logger);
     const contacts = parseJoinAddresses(join);
     const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
     checkDiscovery(join);
     checkSignal(join.signal);
-    // This node ignores unknown options, but a program must not lose its only guard against an empty cluster.
-    if (Reflect.get(join, 'bootstrapWarning') !== undefined) {
-      const text = 'bootstrapWarning is no option: rename it to checkBootstrap, and throw the reason';
-      throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
-    }
     if (voters !== null) checkVoterCount(voters);
     if (bootstrap && !named.has(this.id)) {
       const text = `peers lists ${[...named.keys()].join(', ')}, but must also list this node, ${this.id}, to bootstrap`;

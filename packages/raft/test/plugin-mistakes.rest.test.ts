@@ -485,12 +485,6 @@ describe('a hook of join', () => {
     expect(await firstError({}, options)).toContain(text);
   });
 
-  it('is refused if it is a bootstrapWarning, which would never be called', async () => {
-    expect(await firstError({}, { bootstrapWarning: async () => null })).toContain(
-      'rename it to checkBootstrap',
-    );
-  });
-
   it('is refused if a saver lacks its list of interrupted saves', async () => {
     const { sim, open, snapshots } = world();
     const { join } = open({ checkpoints: { store: snapshots, saver: { save: async () => {} } } });

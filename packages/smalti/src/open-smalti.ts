@@ -26,7 +26,9 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  *   them, and with `join` it enters an existing one. With neither, it is a group of one.
  *
  * A `data`, `listen` or `password` that is present but `undefined`, such as `data: process.env.DATA`, is
- * refused with `BAD_OPTION`. So an unset variable cannot turn off the disk, the port or authentication. With
+ * refused with `BAD_OPTION`. So an unset variable cannot turn off the disk, the port or authentication.
+ * For the same reason, a new directory is refused if it would become a group of one although `peers`, `join`
+ * or `discover` is present, but undefined or empty. With
  * `http`, `redis` or an archive, a missing `data` is refused too, unless `inMemory` is true.
  * `archive: undefined` means no backups, so that you can set the archive only in production.
  *

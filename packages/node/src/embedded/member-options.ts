@@ -57,15 +57,25 @@ export function memberSettings(
   if (damage !== undefined && !discovers && isWildcard(address)) throw damage;
   const ownId = common.id ?? stored ?? (discovers && isWildcard(address) ? hostId() : undefined);
   const { id, peers } = resolvePeers(ownId, stored, address, source.get('peerAddresses'), joins);
+  // A process without peers is a group of one.
+  const bootstrap = !joins && Object.keys(peers).length === 1 && common.cluster === null;
   return {
     ...common,
     id,
     listen,
     peers: joins ? {} : peers,
-    // A process without peers is a group of one.
-    bootstrap: !joins && Object.keys(peers).length === 1 && common.cluster === null,
+    bootstrap,
+    emptyPeerSetting: bootstrap ? findEmptyPeerOption(source, options) : undefined,
     data: requireData(),
   };
+}
+
+/** Returns the name of an option that should lead to the other members, and is present without a value. */
+function findEmptyPeerOption(source: SettingsSource, options: Partial<MemberOptions>): string | undefined {
+  // A list of only this process asks for a group of one.
+  if (source.get('peerAddresses').length > 0) return undefined;
+  if ('discovery' in Object(options.plugins)) return 'plugins.discovery';
+  return ['peers', 'join', 'discover'].find((name) => name in options);
 }
 
 /**

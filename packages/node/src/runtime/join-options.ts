@@ -10,6 +10,7 @@ import {
 } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { AllSettings } from '../settings/settings.ts';
+import { UsageError } from '../settings/usage-error.ts';
 import { Ticket } from '../tickets/ticket.ts';
 import { NO_ADDRESS } from './no-peer-port.ts';
 import { BUILT_IN_SIGNATURE } from './sync-strategies.ts';
@@ -27,7 +28,7 @@ export function joinOptions(
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // A node that bootstraps without peers is the group's only member.
   const alone = bootstrap && Object.keys(settings.peers).length === 0;
-  const { discover, voters, autoInit = false, ephemeral = false } = settings;
+  const { discover, voters, autoInit = false, ephemeral = false, emptyPeerSetting } = settings;
   const given = discover === undefined ? plugins.given.discovery : dnsDiscovery(discover);
   const discovery = typeof given === 'function' ? given() : given;
   plugins.use('discovery', [discovery]);
@@ -43,6 +44,7 @@ export function joinOptions(
     namedBy: [{ signature: BUILT_IN_SIGNATURE }],
     peers: alone ? { [self]: settings.advertise ?? (settings.listen || NO_ADDRESS) } : settings.peers,
     bootstrap,
+    ...(emptyPeerSetting !== undefined && { checkBootstrap: () => Promise.reject(emptyPeersError(emptyPeerSetting)) }),
     join,
     ...(discovery === undefined ? {} : { discovery, autoInit }),
     ...(voters === undefined ? {} : { voters }),
@@ -66,6 +68,12 @@ export function joinOptions(
         }),
     ordered,
   };
+}
+
+function emptyPeersError(setting: string): UsageError {
+  const rule =
+    'is empty or undefined, so this process would create a group of its own, and share no locks or data with other replicas: give it a value, or leave it out in the one process that is to create the group';
+  return new UsageError(setting, undefined, rule);
 }
 
 /**

@@ -35,6 +35,11 @@ export interface MemberSettings extends SettingsOrigin {
    */
   readonly peers: Readonly<Record<string, string>>;
   readonly bootstrap: boolean;
+  /**
+   * Names a setting for the other members that was given without a value. The node then refuses to create a
+   * group of one, because each replica with an unset variable would do so. An existing group is not affected.
+   */
+  readonly emptyPeerSetting?: string | undefined;
   /** Addresses of members of the group to join. */
   readonly join: readonly string[];
   /** True if the data directory does not outlive the process. */

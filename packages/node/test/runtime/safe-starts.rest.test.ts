@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from '@smalti/config/free-port';
 import type { SmaltiError } from '@smalti/core';
 import { directoryArchive, openDisk } from '@smalti/platform-node';
 import { MemoryArchive } from '@smalti/storage-memory';
@@ -8,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { beginRestore, finishRestore } from '../../src/data-directory/restore-target.ts';
 import { memberSettings } from '../../src/embedded/member-options.ts';
 import { openMember } from '../../src/embedded/open-member.ts';
+import { nodeSettings } from '../../src/settings/node-settings.ts';
 
 const logger = { error() {} };
 let folder: string;
@@ -24,6 +26,42 @@ afterEach(() => {
 async function startAndStop(options: Parameters<typeof openMember>[0] = {}): Promise<void> {
   await (await openMember({ data, logger, ...options })).close();
 }
+
+describe('a member with a peer port', () => {
+  const withPort = async () => ({ listen: `127.0.0.1:${await freePort()}`, key: 'k'.repeat(32), timing: { heartbeatMs: 20, electionMinMs: 100, electionMaxMs: 200 } });
+
+  it.each([
+    ['peers', { peers: undefined }],
+    ['peers', { peers: [] }],
+    ['join', { join: '' }],
+    ['discover', { discover: null }],
+    ['plugins.discovery', { plugins: { discovery: undefined } }],
+  ])('creates no group of one while %s is empty (%#)', async (name, empty) => {
+    await expect(startAndStop({ ...(await withPort()), ...(empty as object) })).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      message: expect.stringContaining(`${name}: is empty or undefined`),
+    });
+  });
+
+  it('creates it without the option or with its own address, and then restarts with an empty option', async () => {
+    const options = await withPort();
+    await expect(startAndStop({ ...options, join: [] })).rejects.toThrow('leave it out');
+    await startAndStop(options);
+    await startAndStop({ ...options, join: [] });
+    await startAndStop({ ...options, data: join(folder, 'other'), peers: [options.listen], join: [] });
+  });
+
+  it('is not refused for an empty option beside one that names the group', () => {
+    const options = { data, listen: '127.0.0.1:1', peers: [], join: ['127.0.0.1:2'] };
+    expect(memberSettings(options)).toMatchObject({ bootstrap: false, emptyPeerSetting: undefined });
+  });
+
+  it('creates no cluster with --bootstrap and an empty SMALTI_PEERS', async () => {
+    const flags = { id: 'n1', listen: '127.0.0.1:1', http: '127.0.0.1:2', data, 'key-file': 'key', bootstrap: true };
+    const settingOf = async (environment: Record<string, string>) => (await nodeSettings(flags, environment)).emptyPeerSetting;
+    expect(await Promise.all([{ SMALTI_PEERS: '' }, { SMALTI_JOIN: '' }].map(settingOf as never))).toEqual(['SMALTI_PEERS', undefined]);
+  });
+});
 
 describe('a member without data', () => {
   it.each([

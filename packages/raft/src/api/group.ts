@@ -206,7 +206,7 @@ export interface JoinOptions<Command, Query, Result> {
   readonly ordered?: (order: AdminOperation) => void;
   /**
    * Makes this node create a cluster with its `peers`, which must then list this node too. Without `peers`,
-   * it creates a cluster of one, at its transport's address. Without this option, nodes that list the same
+   * it creates a cluster of one, at its transport's address, but `peers: undefined` is refused. Without this option, nodes that list the same
    * peers bootstrap together. The option has no effect once a cluster has this node as a member, even if the
    * node's directory is empty.
    *

@@ -18,7 +18,7 @@ export type SmaltiProviderProps = {
       /**
        * Any id of the signed-in user; null or undefined if there is none. When it changes, the provider
        * closes the client and mounts its children anew, so that no state of one user reaches the next.
-       * It is not checked against the ticket.
+       * It is not checked against the ticket. An object or `true` is refused with `BAD_OPTION`.
        */
       readonly user: string | null | undefined;
       /**

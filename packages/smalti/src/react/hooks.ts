@@ -6,7 +6,7 @@ import {
   type LiveStore,
 } from '@smalti/client';
 import { encodeQuery, LOADING } from '@smalti/client/internal';
-import { compareBytes } from '@smalti/core';
+import { compareBytes , SmaltiError } from '@smalti/core';
 import type { ServiceDefinition } from '@smalti/machine/internal';
 import {
   createContext,
@@ -60,7 +60,7 @@ export function createHooksWith<Commands, Queries>(connect: Connect): ReactHooks
   const history = new UserHistory();
 
   function SmaltiProvider(props: SmaltiProviderProps): ReactNode {
-    return createElement(SessionProvider, { ...props, key: props.user ?? undefined });
+    return createElement(SessionProvider, { ...props, key: keyOfUser(props.user) });
   }
 
   function SessionProvider({ addresses, user, ticket, logger, children }: SmaltiProviderProps): ReactNode {
@@ -140,6 +140,15 @@ export function createHooksWith<Commands, Queries>(connect: Connect): ReactHooks
   }
 
   return { SmaltiProvider, useClient, useLive, useList } as ReactHooks<Commands, Queries>;
+}
+
+/** @throws SmaltiError `BAD_OPTION` for a value that is the same for all users, so that no change would show. */
+function keyOfUser(user: unknown): string | undefined {
+  if (user == null) return undefined;
+  const isObject = typeof user === 'object' || typeof user === 'function';
+  if (!isObject && user !== true && user !== '[object Object]' && !Number.isNaN(user)) return String(user);
+  const text = `the user of SmaltiProvider is ${isObject ? 'an object' : user}, which does not tell one user from the next: pass the id of the user, as in user={session.user.id}`;
+  throw new SmaltiError('BAD_OPTION', text, { details: { option: 'user' } });
 }
 
 function snapshotOf<Data>(data: Data): LiveSnapshot<Data> {

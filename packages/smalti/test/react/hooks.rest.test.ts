@@ -148,6 +148,15 @@ describe('the provider', () => {
     expect(states()).toEqual(['closed']);
   });
 
+  it('refuses a user that is the same for all users, and takes any id', () => {
+    const { SmaltiProvider } = createHooksWith(vi.fn());
+    const show = (user: unknown) => () =>
+      renderToString(createElement(SmaltiProvider, { addresses: 'n1', user: user as string, ticket: () => null }, 'page'));
+    for (const user of [{ id: 'ada' }, ['ada'], () => 'ada', true, Number.NaN, String({})])
+      expect(show(user)).toThrow('pass the id of the user');
+    for (const user of ['ada', '', 7, 7n, false, null, undefined]) expect(show(user)()).toBe('page');
+  });
+
   it('connects only for a user, and closes at sign-out', async () => {
     const { page, render, connect, states, views, last } = await createPage();
     await render(page({ user: null }));

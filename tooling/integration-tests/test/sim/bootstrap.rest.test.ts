@@ -135,6 +135,13 @@ describe('bootstrapping a group', () => {
     expect(group.status()).toMatchObject({ cluster: expect.any(String), founding: null, trouble: null });
   });
 
+  it('is refused if peers is undefined, as from an unset variable', async () => {
+    const cluster = counterCluster({ size: 1 });
+    const { group } = await cluster.boot('n1', { bootstrap: true, peers: undefined as never });
+    await cluster.sim.runFor(10);
+    expect(group.status()).toMatchObject({ cluster: null, trouble: expect.stringContaining('peers is undefined') });
+  });
+
   it('does not wait on nodes that have no disk or cannot be dialled', async () => {
     const cluster = counterCluster({ size: 1 });
     const { group } = await cluster.boot('n1', { bootstrap: true });
