@@ -8,10 +8,11 @@ import {
 import { anyInput } from '@smalti/config/any-input';
 import type { RejectCommand } from '@smalti/core';
 import { bytesCodec, type SmaltiError } from '@smalti/core';
-import { ANY_SERVICE } from '@smalti/core-internal';
+import { ANY_SERVICE, serviceOf } from '@smalti/core-internal';
 import { defineService, type InputSchema } from '@smalti/machine';
 import { CallFlag, encodeCall, Form, orderedValueCodec } from '@smalti/machine/internal';
 import type { IssuedGrants } from '@smalti/node';
+import { withInternals } from '@smalti/raft/internal';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import {
   connectSmalti,
@@ -97,7 +98,7 @@ async function serve(definition: () => unknown = shop) {
     closedLater(connectService<typeof shop>(url, { ticket: await ticketOf(grants, subject) }));
   const connectFormer = async (grants?: IssuedGrants) =>
     closedLater(connectSmalti(url, { machine: former, ticket: await ticketOf(grants) }));
-  return { url, connect, connectFormer, warnings };
+  return { url, connect, connectFormer, warnings, node };
 }
 
 /** Resolves with the result of each call, or with the reason or else the code of its error. */
@@ -308,6 +309,22 @@ describe('a client of the former machine', () => {
     expect(await payments(client)).toEqual([100, 100, 'invalid-input', 'invalid-input']);
     const hold = client.execute(released(former.command('hold', 'A1')));
     expect(await outcomesOf(hold, client.commands.release('A1'))).toEqual([ADA, 'DENIED']);
+  });
+
+  it("waits while the node does not know the group's version, and then has its caller", async () => {
+    const commands = { whoAmI: (_: unknown, _input: undefined, { caller }: { caller: string | null }) => caller };
+    const switched = defineService({ name, version: 2, logWritesSince: 2, state: {}, commands });
+    const replica = switched();
+    const { connect, node } = await serve(() => replica);
+    const client = await connect({ command: ['whoAmI'] });
+    const group = withInternals(node.group);
+    const status = { ...group.briefStatus(), machineVersion: { inForce: 1, isSettled: false } };
+    const logsWrites = vi.spyOn(serviceOf(replica) ?? expect.unreachable(), 'logsWrites', 'get').mockReturnValue(false);
+    const briefStatus = vi.spyOn(group, 'briefStatus').mockReturnValue(status);
+    const call = (client.commands as unknown as { whoAmI(): Promise<string> }).whoAmI();
+    await vi.waitFor(() => expect(logsWrites.mock.calls.length).toBeGreaterThan(3), 10_000);
+    for (const spy of [logsWrites, briefStatus]) spy.mockRestore();
+    expect(await call).toBe(ADA);
   });
 
   it('is served until the switch, beside clients of the service', async () => {

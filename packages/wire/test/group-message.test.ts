@@ -295,6 +295,13 @@ describe('group messages', () => {
     expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
   });
 
+  it("announce a leader's settled version in an optional field", () => {
+    const body = { ...EXAMPLES.presence, discovered: [], permitted: false, settledVersion: 3 };
+    const hex = '0defbeaddec2020408014003';
+    expect(Buffer.from(encode(0xdeadbeef, body)).toString('hex')).toBe(hex);
+    expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
+  });
+
   it('of sync strategies encode to the same bytes with and without copying', () => {
     for (const [cluster, length] of [
       [0, 1],

@@ -103,7 +103,7 @@ export class Commands implements PendingCommands {
   readonly #pending = new InFlightMap<number, Request>();
   #queue: Request[] = [];
   /** These requests wait for a switch, in call order. They have no sequence numbers yet. */
-  #unconverted: Request[] = [];
+  readonly #unconverted = new Set<Request>();
   #sweepAtLength = SWEEP_THRESHOLD;
   readonly #sessions = new OpenSessions();
   readonly #closeRequests = new Map<SessionKey, Request>();
@@ -181,7 +181,7 @@ export class Commands implements PendingCommands {
    */
   get awaitsSwitch(): boolean {
     return (
-      this.#unconverted.length > 0 ||
+      this.#unconverted.size > 0 ||
       /* mark: command-awaits-switch */ this.#preparer?.awaitsSwitch?.() === true
     );
   }
@@ -209,7 +209,7 @@ export class Commands implements PendingCommands {
     const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
     this.#admission.admit(calls?.pending ?? null, bytes, inMs);
     const request = this.#addRequest(commands, kind, calls, bytes, settle);
-    if (this.awaitsSwitch) this.#holdForSwitch(request);
+    if (this.awaitsSwitch) this.#unconverted.add(request);
     else this.#accept(request);
     if (!this.#hasSentThisTurn) this.#wake();
     request.deadline =
@@ -233,29 +233,24 @@ export class Commands implements PendingCommands {
     if (this.#handleOrder?.holds(request) !== true) this.#enqueue(request);
   }
 
-  #holdForSwitch(request: Request): void {
-    // Admission bounds only the pending requests, so drop those that have timed out meanwhile.
-    if (this.#unconverted.length > 2 * this.#pending.size)
-      this.#unconverted = this.#unconverted.filter(({ state }) => state !== 'done');
-    this.#unconverted.push(request);
-  }
-
   /** Converts and queues the requests that have waited for a switch, once it has settled. */
   releaseIfSettled(): void {
     const preparer = this.#preparer;
-    if (this.#unconverted.length === 0 || preparer?.awaitsSwitch?.()) return;
-    // A failed request calls its caller, whose next request must stay behind the others.
+    if (this.#unconverted.size === 0 || preparer?.awaitsSwitch?.()) return;
+    // A failed request calls its caller, whose next request joins the end of the set.
     for (const request of this.#unconverted) {
-      if (request.state === 'done') continue;
       try {
-        request.commands = request.commands.map((each) => preparer?.toOutgoing?.(each) ?? each);
+        const commands = request.commands.map((each) => preparer?.toOutgoing?.(each) ?? each);
+        // A schema's output can be larger than its input.
+        const bytes = checkAndCountBytes(commands, request.kind, this.#context.limits, false);
+        this.#admission.releaseBytes(request.calls?.pending ?? null, request.bytes - bytes);
+        Object.assign(request, { commands, bytes });
       } catch (error) {
         this.fail(request, error as SmaltiError);
-        continue;
       }
-      this.#accept(request);
+      // The schema may have aborted the request.
+      if (this.#unconverted.delete(request)) this.#accept(request);
     }
-    this.#unconverted = [];
     this.#context.wake();
   }
 
@@ -706,7 +701,7 @@ export class Commands implements PendingCommands {
     request.state = 'done';
     this.#pending.delete(request.number);
     if (request.unprepared) this.#unpreparedCount -= 1;
-    this.#handleOrder?.settled(request);
+    if (!this.#unconverted.delete(request)) this.#handleOrder?.settled(request);
     this.#admission.release(request.calls?.pending ?? null, request.bytes);
     this.#settleRequest(request, error, settlement);
   }

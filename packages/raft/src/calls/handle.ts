@@ -335,7 +335,7 @@ function chooseRequestKind({ as, through = 0, first = false }: CommandOptions): 
  * Encodes a command on the caller's node and checks that it decodes, because every committed command must be
  * decodable.
  */
-function encodeCommand<Command>(
+export function encodeCommand<Command>(
   codec: Codec<Command>,
   command: Command,
   service: SenderHooks | undefined,

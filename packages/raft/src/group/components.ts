@@ -22,7 +22,7 @@ import type { Message } from '../engine/messages.ts';
 import type { Activator } from '../machine/activator.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { CommandSkipper } from '../machine/command-skipper.ts';
-import type { Switches } from '../machine/switches.ts';
+import type { VersionSwitch } from '../machine/version-switch.ts';
 import type { Watches } from '../machine/watches.ts';
 import type { CrowdingWatch } from '../members/crowding-watch.ts';
 import type { MemberMemory } from '../members/member-memory.ts';
@@ -119,7 +119,7 @@ export interface ReplicaComponents {
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
   readonly activator: Activator;
-  readonly switches: Switches;
+  readonly versionSwitch: VersionSwitch;
   readonly work: ReplicaWork;
   readonly commitWatch: CommitWatch;
   readonly stallDetector: StallDetector;

@@ -29,9 +29,9 @@ import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
 import { recordInitialItems } from '../machine/machine-calls.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
-import { Switches } from '../machine/switches.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
+import { VersionSwitch } from '../machine/version-switch.ts';
 import { CrowdingWatch } from '../members/crowding-watch.ts';
 import { MemberReports } from '../members/member-reports.ts';
 import { MemberStalls } from '../members/member-stalls.ts';
@@ -66,7 +66,7 @@ export class Replica implements ReplicaComponents {
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
   readonly activator: Activator;
-  readonly switches: Switches;
+  readonly versionSwitch: VersionSwitch;
   readonly work: ReplicaWork;
   readonly stallDetector: StallDetector;
   readonly commitWatch: CommitWatch;
@@ -104,7 +104,7 @@ export class Replica implements ReplicaComponents {
     this.ancestry = this.#makeAncestryKeeper(identity);
     this.#versionRaiser = new VersionRaiser(group, this.applier.version, this.#reports, this.#retry);
     this.activator = this.#makeActivator(restored);
-    this.switches = this.#makeSwitches();
+    this.versionSwitch = this.#makeVersionSwitch();
     this.skips = new CommandSkipper(this.#skipsInLog, group, this.applier, this.#reports, (what) => {
       const { entry, by, reason } = what;
       group.note('warn', `the command in entry ${entry.index} is skipped, as requested on ${by}: ${reason}`);
@@ -205,13 +205,12 @@ export class Replica implements ReplicaComponents {
     });
   }
 
-  #makeSwitches(): Switches {
+  #makeVersionSwitch(): VersionSwitch {
     const group = this.#group;
-    return new Switches({
+    return new VersionSwitch({
       context: group,
-      applier: this.applier,
-      activator: this.activator,
-      versionRaiser: this.#versionRaiser,
+      version: this.applier.version,
+      raiser: this.#versionRaiser,
       reports: this.#reports,
       presences: group.presences,
       bonds: group.bonds,
@@ -510,7 +509,7 @@ export class Replica implements ReplicaComponents {
     }
     this.#replayLag?.poll(clock.now());
     this.#group.presences.setActivation(/* mark: stored-activation */ this.activator.stored);
-    this.switches.poll();
+    this.versionSwitch.poll();
     this.stallDetector.poll();
     this.stalls.poll();
     this.crowding.poll();

@@ -13,12 +13,8 @@ import type { GroupComponents } from './components.ts';
 
 /** The fields of a {@link GroupStatus} that a server reads for every frame to a client. */
 export interface BriefStatus extends Pick<GroupStatus, 'applied' | 'stall'> {
-  readonly machineVersion: { readonly inForce: number };
-  /**
-   * `isSettled` is false while the activation or the machine version is unknown to this node, or about to
-   * rise.
-   */
-  readonly activation: { readonly inForce: number; readonly isSettled: boolean };
+  /** `isSettled` is false while the group's version is unknown to this node, or is about to rise. */
+  readonly machineVersion: { readonly inForce: number; readonly isSettled: boolean };
   readonly checkpoints: { readonly diverged: string | null } | null;
 }
 
@@ -27,10 +23,9 @@ export function collectBriefStatus(group: GroupComponents): Required<BriefStatus
   return {
     applied: group.applied(),
     stall: health.isEnded ? null : (replica?.stallDetector.stall ?? null),
-    machineVersion: { inForce: replica?.applier.version.current ?? 1 },
-    activation: {
-      inForce: replica?.applier.activation ?? 0,
-      isSettled: replica?.switches.areSettled ?? false,
+    machineVersion: {
+      inForce: replica?.applier.version.current ?? 1,
+      isSettled: replica?.versionSwitch.isSettled ?? false,
     },
     checkpoints: replica?.checkpoints == null ? null : { diverged: replica.checkpoints.quarantineMessage },
   };
@@ -97,7 +92,7 @@ export function collectStatus(group: GroupComponents): GroupStatus {
       ...(versionBlockers.length === 0 ? {} : { blockedBy: versionBlockers }),
     },
     activation: {
-      inForce: brief.activation.inForce,
+      inForce: replica?.applier.activation ?? 0,
       newest: NEWEST_ACTIVATION,
       ...(activationBlockers.length === 0 ? {} : { blockedBy: activationBlockers }),
     },

@@ -49,7 +49,9 @@ export class Activator {
   proposeIfDue(): boolean {
     if (!this.#isPending) return true;
     const { context, hasState } = this.#deps;
-    if (!context.consensus.changing && hasState() && this.blockers().length === 0) {
+    // A node whose state fails to load must still be able to return to its last release.
+    if (!hasState()) return this.stored >= BASE_ACTIVATION;
+    if (!context.consensus.changing && this.blockers().length === 0) {
       const text = `every member speaks peer protocol ${NEWEST_ACTIVATION}: activating its rules. Nodes of earlier releases cannot run in this group from now on`;
       if (this.#propose(NEWEST_ACTIVATION)) context.note('info', text);
     } else if (/* mark: base-activation */ this.stored < BASE_ACTIVATION) this.#propose(BASE_ACTIVATION);
@@ -66,20 +68,10 @@ export class Activator {
   /** Leader only: returns the nodes that delay the activation, because they are older, absent or loading. */
   blockers(): PeerId[] {
     if (!this.#isPending) return [];
-    const invitees = /* mark: activation-invitees */ this.#deps.invitees();
-    return [...new Set([...this.unreadyMembers().map(memberId), ...invitees])];
-  }
-
-  /** Leader only: returns the other members that have not reported with the newest protocol. */
-  unreadyMembers(): MemberKey[] {
     const { self, consensus } = this.#deps.context;
     const members = /* mark: activation-members */ membersOf(consensus.configuration);
-    return members.map(keyOf).filter((key) => key !== self && !this.#isReady(key));
-  }
-
-  /** True while a restored node has yet to add listed peers, which may run an older release. */
-  get hasInvitees(): boolean {
-    return this.#deps.invitees().length > 0;
+    const unready = members.map(keyOf).filter((key) => key !== self && !this.#isReady(key));
+    return [...new Set([...unready.map(memberId), .../* mark: activation-invitees */ this.#deps.invitees()])];
   }
 
   get #isPending(): boolean {

@@ -324,9 +324,10 @@ export class ClientCalls {
     if (write.fill)
       return this.#consumeSequence(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
     const now = clock.now();
-    if (/* mark: client-awaits-switch */ this.#awaitsSwitch) {
+    if (this.#awaitsSwitch) {
       if (now < arrivedAt + ACTIVATION_WAIT_MS) return false;
-      const text = 'this node does not know yet which version of the service is in force: try again';
+      const text =
+        'this node has no leader, or does not know yet which version of the service is in force: try again';
       this.#failWrite(id, as, new SmaltiError('OFFLINE', text, { outcome: 'not-applied', retryable: true }));
       return true;
     }
@@ -374,7 +375,7 @@ export class ClientCalls {
    */
   get #awaitsSwitch(): boolean {
     const { serviceHooks, group } = this.#context;
-    return serviceHooks?.logsWrites === false && !group.briefStatus().activation.isSettled;
+    return serviceHooks?.logsWrites === false && !group.briefStatus().machineVersion.isSettled;
   }
 
   /** Replies to a command of a service after the earlier calls, and after the client's stores show it. */

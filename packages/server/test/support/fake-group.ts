@@ -260,8 +260,9 @@ export class FakeGroup implements KvGroup, GroupInternals {
     return null;
   }
 
-  briefStatus(): GroupStatus {
-    return this.status();
+  briefStatus() {
+    const status = this.status();
+    return { ...status, machineVersion: { ...status.machineVersion, isSettled: true } };
   }
 
   feed(): Promise<Fed> {

@@ -410,9 +410,6 @@ export namespace smalti {
                 /** Presence loading. */
                 loading: boolean;
 
-                /** Presence settledActivation. */
-                settledActivation: number;
-
                 /** Presence settledVersion. */
                 settledVersion: number;
 
@@ -468,9 +465,6 @@ export namespace smalti {
 
                     /** Presence loading */
                     loading?: (boolean|null);
-
-                    /** Presence settledActivation */
-                    settledActivation?: (number|null);
 
                     /** Presence settledVersion */
                     settledVersion?: (number|null);

@@ -601,7 +601,6 @@ export const smalti = $root.smalti = (() => {
                 Presence.prototype.stalled = false;
                 Presence.prototype.applied = 0;
                 Presence.prototype.loading = false;
-                Presence.prototype.settledActivation = 0;
                 Presence.prototype.settledVersion = 0;
 
                 Presence.create = function(properties) {
@@ -630,10 +629,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(48).uint64(message.applied);
                     if (message.loading != null && $Object.hasOwnProperty.call(message, "loading") && message.loading !== false)
                         writer.uint32(56).bool(message.loading);
-                    if (message.settledActivation != null && $Object.hasOwnProperty.call(message, "settledActivation") && (typeof message.settledActivation === "object" ? message.settledActivation.low || message.settledActivation.high : message.settledActivation !== 0))
-                        writer.uint32(64).uint64(message.settledActivation);
                     if (message.settledVersion != null && $Object.hasOwnProperty.call(message, "settledVersion") && (typeof message.settledVersion === "object" ? message.settledVersion.low || message.settledVersion.high : message.settledVersion !== 0))
-                        writer.uint32(72).uint64(message.settledVersion);
+                        writer.uint32(64).uint64(message.settledVersion);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -730,15 +727,6 @@ export const smalti = $root.smalti = (() => {
                                 continue;
                             }
                         case 8: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.settledActivation = value;
-                                else
-                                    delete message.settledActivation;
-                                continue;
-                            }
-                        case 9: {
                                 if (wireType !== 0)
                                     break;
                                 if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)

@@ -349,7 +349,6 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         stalled: raw.stalled || undefined,
         applied: (raw.applied || undefined) as Index | undefined,
         loading: raw.loading || undefined,
-        settledActivation: raw.settledActivation || undefined,
         settledVersion: raw.settledVersion || undefined,
       };
     }
@@ -479,10 +478,9 @@ export interface Presence {
   /** With `stalled`: true if the sender is starting, and has no state yet. */
   readonly loading?: boolean | undefined;
   /**
-   * Since version 7, from a leader whose group is below a member's newest activation or machine version: the values at which the
-   * group stays for now. Both are 0 while a switch is due.
+   * Since version 7, from a leader whose group is below a member's newest machine version: the version at which the group stays for now.
+   * It is 0 while a higher one is due.
    */
-  readonly settledActivation?: number | undefined;
   readonly settledVersion?: number | undefined;
 }
 

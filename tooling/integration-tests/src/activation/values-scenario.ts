@@ -36,7 +36,7 @@ async function checkSettled(cluster: ValuesCluster): Promise<void> {
   await cluster.sim.runFor(100);
   for (const { id, group } of cluster.running)
     check(
-      withInternals(group).briefStatus().activation.isSettled,
+      withInternals(group).briefStatus().machineVersion.isSettled,
       `${id} delays calls during a rolling upgrade`,
     );
 }

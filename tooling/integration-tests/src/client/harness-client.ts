@@ -3,7 +3,6 @@ import type { KvCommand, KvMachine, KvQuery } from '@smalti/collections';
 import type { KeyspaceClient } from '@smalti/collections/internal';
 import type { RemoteBackend } from '@smalti/collections/internal/backend';
 import { SmaltiError, silentMeter } from '@smalti/core';
-import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { Access, Gateway, type NodeService, TopicBroker, WorkerCounts } from '@smalti/node/internal';
 import { CheckedMachine } from '@smalti/raft/internal';
 import { ClientConnection, type ClientContext, ReplyBudget, Shares } from '@smalti/server/internal';
@@ -145,7 +144,6 @@ function adaptToGroup({ client, machine, version }: HarnessMember): ClientContex
     cluster: client.cluster?.() ?? '0'.repeat(32),
     applied: applied(),
     machineVersion: { inForce: version?.() ?? machine.version },
-    activation: { inForce: NEWEST_ACTIVATION, isSettled: true },
   });
   const group = {
     handle: () => handle,
