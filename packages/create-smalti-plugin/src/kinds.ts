@@ -19,7 +19,7 @@ export interface KindFacts {
   readonly testsNeed: readonly string[];
   /**
    * The oldest version of `@smalti/core` that has what the template and its `needs` use. The default is
-   * 0.1.0.
+   * the first version.
    */
   readonly oldestCore?: string;
   /** The page in `@smalti/core` that explains this kind. */

@@ -49,7 +49,7 @@ export function toJsonRow([key, value]: StoredRow): JsonRow {
 }
 
 /**
- * @param isActivated false for a state that release 0.8.0 may run, which reads only sorted keys.
+ * @param isActivated false for a dump of format 1, whose state has only sorted keys.
  * @throws TypeError if the map's name or the value is invalid.
  */
 export function toStoredRow({ map, key, value }: JsonRow, isActivated: boolean): StoredRow {

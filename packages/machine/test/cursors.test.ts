@@ -1,6 +1,5 @@
 import { createDecipheriv, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import type { ServiceHost } from '@smalti/core-internal';
 import { describe, expect, it } from 'vitest';
 import { CallFlag } from '../src/formats/raw-call.ts';
@@ -15,13 +14,13 @@ const HOST: Partial<ServiceHost> = { random: { next: () => 0, bytes: randomBytes
 const flush = () => new Promise((resolve) => setImmediate(resolve));
 
 /** A replica with the cards `r0` to `r5` on the board `a`. */
-function withCards(activation = NEWEST_ACTIVATION, host = HOST): IndexedReplica {
-  const replica = Object.assign(new IndexedReplica(service, host), { activation });
+function withCards({ isOlder = false } = {}): IndexedReplica {
+  const replica = Object.assign(new IndexedReplica(service, HOST), { dropsSecret: isOlder });
   return replica.fill(6, (at) => ({ board: 'a', title: `Title ${at}` }));
 }
 
-function activate(replica: IndexedReplica): void {
-  replica.activation = NEWEST_ACTIVATION;
+function addSecret(replica: IndexedReplica): void {
+  replica.dropsSecret = false;
   replica.build();
 }
 
@@ -105,22 +104,22 @@ describe('an opaque cursor', () => {
   });
 
   it('is refused by a state from before the secret, and after that state has drawn its own', () => {
-    const [original, restored] = [withCards(0), withCards(0)];
-    activate(original);
+    const [original, restored] = [withCards({ isOlder: true }), withCards({ isOlder: true })];
+    addSecret(original);
     const call = service.query('read', readOf({ after: nextOf(original) }));
     expect(() => restored.machine.query(call)).toThrow(/cursor is invalid.*restore/);
-    activate(restored);
+    addSecret(restored);
     expect(() => restored.machine.query(call)).toThrow(/cursor is invalid.*restore/);
   });
 });
 
 describe('a plain cursor', () => {
-  it('keeps its meaning in each direction after the activation', () => {
-    const replica = withCards(0);
+  it('keeps its meaning in each direction once there is a secret', () => {
+    const replica = withCards({ isOlder: true });
     const after = nextOf(replica, { limit: 3 });
     const read = () => [false, true].map((reverse) => keysOf(replica.read(...readOf({ after, reverse }))));
     expect([after, ...read()]).toEqual([expect.stringContaining('.'), 'r3,r4', 'r1,r0']);
-    activate(replica);
+    addSecret(replica);
     expect([nextOf(replica, { after }), ...read()]).toEqual([
       expect.not.stringContaining('.'),
       'r3,r4',
@@ -130,29 +129,29 @@ describe('a plain cursor', () => {
   });
 
   it('is refused for the holder of a ticket once there is a secret, also beside an equal query of a member', () => {
-    const replica = withCards(0);
+    const replica = withCards({ isOlder: true });
     const read = readOf({ after: nextOf(replica) });
     const calls = [service.query('read', read), limited(service.query('read', read))];
     const answers = () =>
       replica.ask(...calls.map((call) => replica.hooks.track(call, () => {}).query)).settle();
     expect(answers().map(keysOf)).toEqual(['r2,r3', 'r2,r3']);
-    activate(replica);
+    addSecret(replica);
     expect(answers().map(keysOf)).toEqual(['r2,r3', 'invalid-input']);
     expect(replica.round(limited(service.command('read', read)))).toEqual(['invalid-input']);
   });
 
-  it('is refused by a group that has begun with the activation, also for an index of later code', () => {
+  it('is refused by a group that has begun with a secret, also for an index of later code', () => {
     const first = new IndexedReplica(cardService()).fill(6, (at) => ({ board: 'a', title: `Title ${at}` }));
     const replica = first.successor(service);
     expect(nextOf(replica)).not.toContain('.');
-    expect(replica.read(...readOf({ after: nextOf(withCards(0)) }))).toBe('invalid-input');
+    expect(replica.read(...readOf({ after: nextOf(withCards({ isOlder: true })) }))).toBe('invalid-input');
   });
 
   it('is replaced in a live page when the secret arrives', () => {
-    const replica = withCards(0);
+    const replica = withCards({ isOlder: true });
     let marks = 0;
     replica.ask(replica.hooks.track(service.query('read', readOf({})), () => marks++).query).settle();
-    activate(replica);
+    addSecret(replica);
     expect(marks).toBe(1);
   });
 });
@@ -166,13 +165,12 @@ describe('the secret', () => {
     expect(secretOf(replica)).toBeDefined();
   });
 
-  it.each([service, cardService()])('comes from a leader that was idle at the activation', async (code) => {
-    const replica = Object.assign(new IndexedReplica(code, HOST), { activation: 0 }).fill(1);
+  it.each([service, cardService()])('comes from an idle leader of an older state', async (code) => {
+    const replica = Object.assign(new IndexedReplica(code, HOST), { dropsSecret: true }).fill(1);
+    replica.dropsSecret = false;
+    expect(secretOf(replica)).toBeUndefined();
     const { signal } = new AbortController();
     replica.hooks.lead({ ...replica.group, signal, time: () => 7, openHandle: undefined as never });
-    await flush();
-    expect(secretOf(replica)).toBeUndefined();
-    replica.activation = NEWEST_ACTIVATION;
     replica.settle();
     await flush();
     expect(secretOf(replica)).toBeDefined();
@@ -183,9 +181,9 @@ describe('the secret', () => {
   });
 
   it('does not keep a full node from deleting a row, and is written there', () => {
-    const replica = withCards(0);
+    const replica = withCards({ isOlder: true });
     replica.hooks.limitMemory(() => 0);
-    replica.activation = NEWEST_ACTIVATION;
+    replica.dropsSecret = false;
     expect([replica.write(['missing']), secretOf(replica)]).toEqual([undefined, undefined]);
     replica.build();
     expect(secretOf(replica)).toBeDefined();
@@ -207,7 +205,7 @@ describe('the stored sample', () => {
   } = JSON.parse(readFileSync(new URL('cursors-1.sample.json', import.meta.url), 'utf8'));
 
   it('gives the same rows and cursors', () => {
-    const replica = withCards(0);
+    const replica = withCards({ isOlder: true });
     replica.apply([
       encodeWrites('write', 0, valueCodec.encode(undefined), { ranges: [], keys: [sample.secret] }),
     ]);

@@ -26,14 +26,14 @@ const service = cardService((map) =>
 function open(): IndexedReplica {
   const replica = new IndexedReplica(service);
   replica.term = 2;
-  // The sample is older than the activation, so its cursors are plain.
-  replica.activation = 0;
   replica.apply([encodeWrites('write', 0, valueCodec.encode(undefined), { ranges: [], keys: SAMPLE.rows })]);
   return replica;
 }
 
-function expectPages(replica: IndexedReplica): void {
-  for (const { read, keys, next } of SAMPLE.pages) {
+/** The sample's cursors are plain. Once a step has added a secret, the replica reads them, and issues others. */
+function expectPages(replica: IndexedReplica, hasSecret = false): void {
+  for (const { read, keys, next: plain } of SAMPLE.pages) {
+    const next = hasSecret && plain !== null ? expect.not.stringContaining('.') : plain;
     const page = replica.read(...read) as { rows: [string][]; next: unknown };
     expect({ read, keys: page.rows.map(([key]) => key), next: page.next }).toEqual({ read, keys, next });
   }
@@ -51,7 +51,7 @@ it('finishes the stored work, and finds the entries of each row that it deletes'
   expect(replica.indexes.map(({ state, rows, rowsDone }) => [state, rows - rowsDone])).toEqual(
     Array(4).fill(['ready', 0]),
   );
-  expectPages(replica);
+  expectPages(replica, true);
   replica.write(...(replica.keys('up') as string[]).map((key): [string] => [key]));
   expect(replica.indexes.map(({ rowsDone }) => rowsDone)).toEqual([0, 0, 0, 0]);
 });

@@ -34,7 +34,7 @@ const notes = defineService({
 class Notes extends ServiceReplica {
   constructor(pattern: string, { text = '', hasPlainCursors = false } = {}) {
     super(notes, { maxCommandBytes: 2 ** 24, cluster: () => 'a' });
-    if (hasPlainCursors) this.activation = 0;
+    this.dropsSecret = hasPlainCursors;
     const rows = [...pattern].map((each, rank): [string, Note] => [
       `${rank}`,
       { rank, isHidden: each === '.', text },

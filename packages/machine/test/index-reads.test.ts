@@ -236,7 +236,7 @@ describe('a cursor', () => {
 
   it('selects no row outside its range, whatever its position', async () => {
     // Only a plain cursor can be forged.
-    const replica = Object.assign(new IndexedReplica(byRank), { activation: 0 });
+    const replica = Object.assign(new IndexedReplica(byRank), { dropsSecret: true });
     replica.fill(9, (at) => ({ rank: at % 3 }));
     const real = [1, 2, 4, 7, 8].map((limit) => pageOf(replica, { limit }).next as string);
     const forged = fc

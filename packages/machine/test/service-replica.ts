@@ -10,8 +10,22 @@ import {
 } from '@smalti/core';
 import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import { type RoundCall, type ServiceHooks, type ServiceHost, serviceOf } from '@smalti/core-internal';
+import { Form } from '../src/formats/raw-call.ts';
+import { decodeCommand, encodeWrites } from '../src/formats/service-codecs.ts';
 import type { DefinedMachine, MachineCommand } from '../src/index.ts';
+import { SECRET_KEY } from '../src/offline.ts';
+import { orderedValueCodec } from '../src/values/value-codec.ts';
 import { Disk } from './disk.ts';
+
+function withoutSecret(command: Uint8Array): Uint8Array {
+  const logged = decodeCommand(command);
+  if (logged.form !== Form.writes) return command;
+  const keys = logged.keys.filter(([key]) => key !== SECRET_KEY);
+  return encodeWrites(logged.name, logged.outcome, orderedValueCodec.encode(logged.result), {
+    ...logged,
+    keys,
+  });
+}
 
 /** Drives one replica of a service as Raft does, on a clock that the test sets. */
 export class ServiceReplica {
@@ -29,6 +43,8 @@ export class ServiceReplica {
   version = 1;
   term = 1;
   activation = NEWEST_ACTIVATION;
+  /** While this is true, the state gets no secret, like one from before encrypted cursors. */
+  dropsSecret = false;
   readonly #pending: (() => void)[] = [];
 
   constructor(create: () => DefinedMachine, host: Partial<ServiceHost> = {}) {
@@ -59,7 +75,6 @@ export class ServiceReplica {
       maxMs: 250,
       maxCommandBytes: 1000,
       version: () => this.version,
-      activation: () => this.activation,
       applied: () => cursor(this.term, this.log.length),
       freeBytes: () => Number.POSITIVE_INFINITY,
       checkReads() {},
@@ -88,12 +103,11 @@ export class ServiceReplica {
 
   /** Prepares and applies one round. Returns each result, or the reason of a rejection. */
   round(...calls: unknown[]): unknown[] {
-    return this.apply(
-      this.hooks.prepare(
-        calls.map((call) => this.roundCall(call)),
-        1e6,
-      ),
+    const commands = this.hooks.prepare(
+      calls.map((call) => this.roundCall(call)),
+      1e6,
     );
+    return this.apply(this.dropsSecret ? commands.map(withoutSecret) : commands);
   }
 
   apply(commands: readonly Uint8Array[]): unknown[] {

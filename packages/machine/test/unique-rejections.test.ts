@@ -64,12 +64,6 @@ describe('a duplicate', () => {
     );
   });
 
-  it('has no details before the activation', () => {
-    const replica = Object.assign(new IndexedReplica(unique), { activation: 0 });
-    replica.write(['a', ROW], ['b', ROW]);
-    expect(lastMessageOf(replica)).toBe(MESSAGE);
-  });
-
   it('is logged once a second for each index', () => {
     const replica = new IndexedReplica(unique);
     for (const row of [ROW, ROW, { sku: 1 }]) replica.write(['a', row], ['b', row]);

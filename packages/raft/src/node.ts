@@ -255,7 +255,10 @@ export class Node implements SmaltiNode {
     if (bootstrap && named.size === 0) named.set(this.id, transport.address);
     const { preference = 'normal', policy = autopilot() } = join;
     const hasUnsetPeers = bootstrap && 'peers' in join && join.peers == null;
-    const hooks = checkedHooks({ ...join, policy, ...(hasUnsetPeers && { checkBootstrap: refuseUnsetPeers }) }, platform.logger);
+    const hooks = checkedHooks(
+      { ...join, policy, ...(hasUnsetPeers && { checkBootstrap: refuseUnsetPeers }) },
+      platform.logger,
+    );
     const contacts = parseJoinAddresses(join);
     const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
     checkDiscovery(join);

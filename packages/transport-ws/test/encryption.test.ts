@@ -66,7 +66,6 @@ describe('a link', () => {
       { plaintext: true },
       CERTIFICATE,
     ],
-    ['with a peer of protocol 5 that has a certificate', {}, { ...CERTIFICATE, protocol: 5 }],
   ])('is encrypted on both lanes %s', async (_, ofA, ofB) => {
     const { a, b, relay } = await dialThrough('pass', ofA, ofB);
     await exchange(a, b);
@@ -78,8 +77,6 @@ describe('a link', () => {
   test.each<[string, Options, Options, string[]]>([
     ['the dialler allows it', { plaintext: true }, {}, ['plain', 'plain']],
     ['the acceptor allows it', {}, { plaintext: true }, ['tls', 'plain', 'plain']],
-    ['the dialler speaks protocol 5', { protocol: 5 }, {}, ['tls', 'plain', 'plain']],
-    ['the acceptor speaks protocol 5', {}, { protocol: 5 }, ['tls', 'plain', 'plain']],
   ])('passes a proxy for plain text if %s', async (_, ofA, ofB, connections) => {
     const { a, b, relay } = await dialThrough('block TLS', ofA, ofB);
     await exchange(a, b);
@@ -88,8 +85,8 @@ describe('a link', () => {
     expect([a.refusals, b.refusals]).toEqual([[], []]);
   });
 
-  test('is encrypted once its peer is upgraded', async () => {
-    const { a, b, relay } = await dialThrough('block TLS', {}, { protocol: 5 });
+  test('is encrypted once its peer no longer asks for plain text', async () => {
+    const { a, b, relay } = await dialThrough('block TLS', {}, { plaintext: true });
     await untilBonded(a, b);
     const upgraded = await Node.start('b', { boot: 2 });
     Object.assign(relay, { target: upgraded.port, treatment: 'pass' });
@@ -141,8 +138,8 @@ describe('a relay', () => {
     }
   });
 
-  test('cannot make a node with a certificate fall back, even for a peer of protocol 5', async () => {
-    const { a, relay } = await dialThrough('block TLS', CERTIFICATE, { protocol: 5, plaintext: true });
+  test('cannot make a node with a certificate fall back, even for a peer that allows it', async () => {
+    const { a, relay } = await dialThrough('block TLS', CERTIFICATE, { plaintext: true });
     await until('two dials failed', () => a.refusals.length === 2);
     expect(relay.connections).not.toContain('plain');
   });

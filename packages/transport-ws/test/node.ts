@@ -45,11 +45,10 @@ export function until(what: string, holds: () => boolean, deadlineMs = 8000): Pr
   });
 }
 
-/** An identity distinguishes a test's node. `protocol` is the newest group protocol that it offers. */
+/** An identity distinguishes a test's node. */
 export interface Identity {
   readonly key?: number;
   readonly boot?: number;
-  readonly protocol?: number;
 }
 
 /** Returns credentials for the single group that these tests use. */
@@ -61,7 +60,7 @@ export function credentials(name: string, address: string, options: Identity = {
     cluster: null,
     bootstrapping: false,
     address,
-    protocol: { min: 1, max: options.protocol ?? 6 },
+    protocol: { min: 1, max: 6 },
   };
   return {
     network: toNetworkId('test'),

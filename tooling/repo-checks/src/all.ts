@@ -10,6 +10,7 @@ import {
 } from './imports.ts';
 import { checkFolderCycles, checkFrozenFolders, checkLayers } from './layout.ts';
 import { checkManifests } from './manifests.ts';
+import { checkOldReleases } from './old-releases.ts';
 import { checkPackageReadmes } from './package-readmes.ts';
 import { checkPortBypasses } from './ports.ts';
 import { checkPublicNames } from './public-names.ts';
@@ -35,6 +36,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'manifests are alike': checkManifests,
   'READMEs show an installation and a compiled example': checkPackageReadmes,
   'sources state the version of their package': checkVersions,
+  'only the readers of old data name a release': checkOldReleases,
   'the root can be installed from git': checkRootManifest,
   'files are named in kebab-case': checkFileNames,
   'block tags start a line of their comment': checkBlockTags,

@@ -58,17 +58,14 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   const head = ['NODE', 'HTTP', 'ROLE', 'VOTES', 'LEADER', 'TERM', 'COMMITTED', 'APPLIED', 'STATE'];
   const bodies = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
   const best = bestInformedStatus(bodies);
-  // A leader of release 0.7.0 reports neither indexes nor tasks without a handler.
-  const indexed = bestInformedStatus(bodies.filter(({ indexes }) => indexes != null));
-  const unhandled = bestInformedStatus(bodies.filter(({ unhandledTasks }) => unhandledTasks != null));
   return (
     table(head, rows) +
     showResources(bodies) +
     showBackupStatus(bodies) +
     bodies.map(showProcessWarning).join('') +
     (best === undefined ? '' : memberWarnings(best) + showActivationDelay(best)) +
-    showIndexes(indexed?.indexes as IndexReport[] | undefined, cell(indexed?.id)) +
-    showUnhandledTasks(unhandled?.unhandledTasks as UnhandledTasks[] | undefined) +
+    showIndexes(best?.indexes as IndexReport[] | undefined, cell(best?.id)) +
+    showUnhandledTasks(best?.unhandledTasks as UnhandledTasks[] | undefined) +
     showTaskHold(best?.taskHold as TaskHold | undefined)
   );
 }
@@ -77,7 +74,7 @@ function showProcessWarning({ id, processWarning }: Body): string {
   return processWarning == null ? '' : `${cell(id)}: ${cell(processWarning)}\n`;
 }
 
-/** Only a leader of release 0.9.0 or newer reports the members that delay the activation. */
+/** Only a leader reports the members that delay the activation. */
 function showActivationDelay({ activation }: Body): string {
   const blockers = (activation as Body | undefined)?.blockedBy;
   if (!Array.isArray(blockers)) return '';

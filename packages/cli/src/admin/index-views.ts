@@ -2,7 +2,7 @@ import type { IndexReport } from '@smalti/node/internal/view';
 import { NONE, printable } from '../terminal/format.ts';
 import { formatTable } from './job-views.ts';
 
-/** Formats a row for each index, and then the warnings. A node of release 0.7.0 reports no indexes. */
+/** Formats a row for each index, and then the warnings. Only a service has indexes. */
 export function showIndexes(indexes: readonly IndexReport[] | null | undefined, node?: string): string {
   if (indexes == null || indexes.length === 0) return '';
   const rows = indexes.map(({ map, names, fields, isUnique, state, rows, rowsDone }) => [

@@ -62,7 +62,7 @@ describe('the reader of dumps', () => {
   it('keeps the activation of format 2', async () =>
     expect(await rewrite(ACTIVATED_SAMPLE)).toBe(ACTIVATED_SAMPLE));
 
-  it('keeps the order of keys in format 2, and sorts them in format 1, whose state 0.8.0 may run', async () => {
+  it('keeps the order of keys in format 2, and sorts them in format 1', async () => {
     const edit = (dump: string) => dump.replace('"title":', '"zone":1,"title":');
     expect(await rewrite(edit(ACTIVATED_SAMPLE))).toBe(edit(ACTIVATED_SAMPLE));
     expect(await rewrite(edit(SAMPLE))).toMatch(/"title":.*"zone":1/);
@@ -108,7 +108,10 @@ describe('the reader of dumps', () => {
     [/must begin with its header/, withLines(2, 1, 8)],
     [/:1: the dump has format 3/, SAMPLE.replace('"format":1', '"format":3,"more":1')],
     [/:1: "activation" in the header is missing/, SAMPLE.replace('"format":1', '"format":2')],
-    [/:1: "activation" in the header is 7, but must be 6/, ACTIVATED_SAMPLE.replace(':6}', ':7}')],
+    [
+      /:1: "activation" in the header is 8, but must be an integer from 6 to 7/,
+      ACTIVATED_SAMPLE.replace(':6}', ':8}'),
+    ],
     [/:1: "index" in the header is -1/, SAMPLE.replace('912', '-1')],
     [/:3: this is a second header/, withLines(1, 2, 1)],
     [/:3: the dump has already ended in line 2/, withLines(1, 8, 2)],

@@ -1,7 +1,7 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** The oldest version of the client protocol. Release 0.8.0 has no other. */
+/** The oldest version of the client protocol, which a client without the codecs of a service offers. */
 export const PROTOCOL_VERSION = 1;
 /**
  * From this version on, objects in the inputs and results of a service may have unsorted keys. Only a client

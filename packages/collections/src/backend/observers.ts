@@ -83,7 +83,7 @@ export class Observers {
     return { placeholder: () => null, close: this.#follow(query, wake) };
   }
 
-  /** The observer joins the queue's line with its first demand, which clients of release 0.8.0 never send. */
+  /** The observer joins the queue's line with its first demand. Until then it sees every state. */
   #addQueueObserver(query: Extract<KvQuery, { readonly op: 'jobs' }>, wake: () => void): Observer {
     let worker: Observer | null = null;
     const unfollow = this.#follow(query, wake);

@@ -146,7 +146,7 @@ describe('the workers of a queue', () => {
     expect(called()).toEqual([0, 1]);
   });
 
-  it('see every state if they state no demand, like those of release 0.8.0', async () => {
+  it('see every state if they state no demand', async () => {
     const { apply, add, called, woken } = withWorkers(3);
     add(queueObservation('q', 1));
     await apply(put(1));

@@ -1,6 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
 import { type Job, type JobEvent, type JobEventsLagged, UnrecoverableError } from '../../src/index.ts';
-import { backend } from '../backend.ts';
 import { type Process, pause, threeProcesses, untilAborted, warningsOf } from '../locks/lock-harness.ts';
 import { collectAll } from '../support.ts';
 
@@ -463,24 +462,3 @@ describe('a busy worker', () => {
     expect(stats).toMatchObject({ running: 0, totals: { completed: 3 * concurrency } });
   });
 });
-
-// A client's node admits no command below machine version 7.
-it.runIf(!backend.isClient)(
-  'events() pauses between its tries while a node of release 0.8.0 is at machine version 4',
-  async () => {
-    const { harness, sim, a } = threeProcesses();
-    harness.version = 4;
-    const next = queueOf(a).events().next();
-    await sim.runFor(5_000);
-    expect(harness.log).toHaveLength(6);
-    harness.version = 7;
-    await sim.runFor(1_100);
-    await sim.complete(queueOf(a).put('x'));
-    await sim.complete(
-      queueOf(a)
-        .take()
-        .then((job) => job?.done()),
-    );
-    expect((await sim.complete(next)).value).toMatchObject({ type: 'completed' });
-  },
-);

@@ -2,11 +2,10 @@
 // group.
 import type { ApplyContext } from '@smalti/core';
 import { ORIGIN, silentLogger } from '@smalti/core';
-import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import type { RoundHooks, ServiceHost } from './service-hooks.ts';
 
 /**
- * Returns a host with the default limits of a node, with unlimited memory, and with the newest activation.
+ * Returns a host with the default limits of a node, and with unlimited memory.
  */
 export function loneHost(
   given: Pick<ServiceHost, 'clock' | 'scheduler' | 'random' | 'version'> & Partial<ServiceHost>,
@@ -17,7 +16,6 @@ export function loneHost(
     pagedReads: null,
     maxMs: 250,
     maxCommandBytes: 4 * 1024 * 1024,
-    activation: () => NEWEST_ACTIVATION,
     applied: () => ORIGIN,
     freeBytes: () => Number.POSITIVE_INFINITY,
     checkReads: () => {},

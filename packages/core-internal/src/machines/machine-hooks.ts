@@ -59,7 +59,7 @@ export type InputCheck = (call: DefinedCall, given: Uint8Array | null) => InputV
 
 /** Reports the mistakes of one replica's definition. No method changes the state. */
 export interface MachineDiagnostics {
-  /** The newest activation whose rules the machine's package implements. Release 0.8.0 lacks this member. */
+  /** The newest activation whose rules the machine's package implements. An old package lacks it. */
   readonly activation?: number;
   warnTo(logger: Pick<Logger, 'warn'>): void;
   /** Warns of stored maps that the definition does not declare. It reads the state. */

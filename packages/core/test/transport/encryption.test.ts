@@ -14,7 +14,6 @@ import { NO_BINDING, party, random, roundTrip } from './parties.ts';
 interface Side {
   /** Absent for a link without a policy. */
   readonly allowsPlaintext?: boolean;
-  readonly protocol?: number;
   readonly binding?: Uint8Array;
 }
 
@@ -28,8 +27,8 @@ interface Edits {
 const STRICT: Side = { allowsPlaintext: false };
 const LENIENT: Side = { allowsPlaintext: true };
 
-function depsOf(id: string, { allowsPlaintext, protocol = 6, binding = NO_BINDING }: Side) {
-  const credentials = party(id, { protocol: { min: 1, max: protocol }, keys: [1, 2, 3, 4, 5, 6, 7, 8] });
+function depsOf(id: string, { allowsPlaintext, binding = NO_BINDING }: Side) {
+  const credentials = party(id, { protocol: { min: 1, max: 6 }, keys: [1, 2, 3, 4, 5, 6, 7, 8] });
   const encryption = allowsPlaintext === undefined ? undefined : { allowsPlaintext, advice: 'ask' };
   return { credentials, hasher, random, binding, encryption };
 }
@@ -69,26 +68,17 @@ describe('the handshake of a link with a policy for encryption', () => {
     ['the opener consents', LENIENT, STRICT, 'bonded', ['opener']],
     ['the acceptor consents', STRICT, LENIENT, 'bonded', ['acceptor']],
     ['both consent', LENIENT, LENIENT, 'bonded', ['acceptor', 'opener']],
-    ['the opener is older', { protocol: 5 }, STRICT, 'bonded', []],
-    ['the acceptor is older', STRICT, { protocol: 5 }, 'bonded', []],
-    ['an older opener gets no new byte', { protocol: 5 }, LENIENT, 'bonded', []],
-    ['an older acceptor gets no new byte', LENIENT, { protocol: 5 }, 'bonded', []],
     ['the link is encrypted', { ...STRICT, binding }, { ...LENIENT, binding }, 'bonded', []],
   ])('%s', (_, opener, acceptor, outcome, consents) => {
     expect(shake(opener, acceptor)).toEqual({ outcome, consents });
   });
 
   const consent = <M>(message: M) => ({ ...message, allowsPlaintext: true as const });
-  const older = <M extends Open | Challenge>(message: M): M => ({
-    ...message,
-    identity: { ...message.identity, protocol: { min: 1, max: 5 } },
-  });
 
   test.each<[string, Side, Edits]>([
     ["forges the acceptor's consent", STRICT, { challenge: consent }],
     ["forges the opener's consent", {}, { prove: consent }],
     ['forges both consents', STRICT, { challenge: consent, prove: consent }],
-    ['makes both sides look older', STRICT, { open: older, challenge: older }],
   ])('fails if a relay %s', (_, opener, edits) => {
     expect(shake(opener, STRICT, edits).outcome).toBe('BAD_PROOF');
   });

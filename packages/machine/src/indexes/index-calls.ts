@@ -12,7 +12,7 @@ import type { IndexingWriteSet } from './indexing-write-set.ts';
 
 export const INDEX_CALL = `${HIDDEN_PREFIX}index` as const;
 
-/** A leader of release 0.7.0 takes the first input for a task, finds none, and returns false. */
+/** Every built-in call begins with a task, and a call on indexes has none. */
 const NO_TASK = { key: '', id: '' };
 
 type Request = [verb: 'step'] | [verb: 'drop' | 'drop-unique', definition: Definition];

@@ -443,7 +443,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return /* mark: sorts-replicated-result */ toMachineResult(result);
   }
 
-  /** Returns the encoded result. It is never stored, so it keeps its order even before the activation. */
+  /** Returns the encoded result. It is never stored, so it keeps its order even before `logWritesSince`. */
   #runQuery(call: ServiceCall, scope: HandlerScope, onCallerRead?: () => void): Uint8Array {
     const builtIn = decodeTaskCall(call);
     if (builtIn?.[0] === '@list')

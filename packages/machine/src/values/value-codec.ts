@@ -42,8 +42,8 @@ export const orderedValueCodec: Codec<unknown> = createCodec(MAX_VALUE_DEPTH, tr
 export const orderedInputCodec: Codec<unknown> = createCodec(MAX_INPUT_DEPTH, true);
 
 /**
- * Returns an encoded value with sorted keys, which is the form that release 0.8.0 reads. Invalid bytes are
- * returned as they are, for their reader to refuse.
+ * Returns an encoded value with sorted keys, which is the form that a client of `defineMachine` reads.
+ * Invalid bytes are returned as they are, for their reader to refuse.
  */
 export function withSortedKeys(bytes: Uint8Array): Uint8Array {
   if (bytes[0] !== Tag.object && bytes[0] !== Tag.array) return bytes;

@@ -1,8 +1,8 @@
 // This file defines what the writer and the reader of values share. The encoding is stored in logs,
 // checkpoints and backups, and replicas compare its bytes. It must never change.
 //
-// The keys of an object are *sorted*, which is all that release 0.8.0 reads, or else in their own order. A
-// service keeps that order from the activation on.
+// The keys of an object are *sorted*, as `defineMachine` writes them, or else in their own order, which
+// a service keeps.
 
 export const Tag = {
   undefined: 0,

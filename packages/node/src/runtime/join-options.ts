@@ -44,7 +44,9 @@ export function joinOptions(
     namedBy: [{ signature: BUILT_IN_SIGNATURE }],
     peers: alone ? { [self]: settings.advertise ?? (settings.listen || NO_ADDRESS) } : settings.peers,
     bootstrap,
-    ...(emptyPeerSetting !== undefined && { checkBootstrap: () => Promise.reject(emptyPeersError(emptyPeerSetting)) }),
+    ...(emptyPeerSetting !== undefined && {
+      checkBootstrap: () => Promise.reject(emptyPeersError(emptyPeerSetting)),
+    }),
     join,
     ...(discovery === undefined ? {} : { discovery, autoInit }),
     ...(voters === undefined ? {} : { voters }),

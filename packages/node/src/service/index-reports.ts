@@ -51,7 +51,7 @@ function buildWarning({ state, obstacle }: IndexStatus, showsKeys: boolean): str
   if (state === 'pending')
     return `waits for a leader that declares it and logs writes: finish the deploy. ${UNUSABLE}`;
   if (state === 'stale')
-    return `needs a rebuild, as after a load from a dump or a write under release 0.7.0 or older: make an upgraded node the leader. ${UNUSABLE}`;
+    return `needs a rebuild, as after a load from a dump or a write by a release without indexes: wait for the leader to rebuild it. ${UNUSABLE}`;
   return state === 'building'
     ? `is being built: wait before you deploy code that needs it. ${UNUSABLE}`
     : null;

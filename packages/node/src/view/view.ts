@@ -37,7 +37,6 @@ export interface ClusterView {
  */
 export interface ArchiveNotes {
   readonly history?: string | null;
-  readonly waitsFor?: string | null;
   readonly advice?: string | null;
 }
 

@@ -26,7 +26,6 @@ function gatewayWith(
     online?: boolean;
     electionMinMs?: number;
     machine?: object;
-    activation?: number;
   } = {},
 ) {
   const machine = new KvMachine();
@@ -36,7 +35,6 @@ function gatewayWith(
   };
   const status = () => ({
     machineVersion: { inForce: more.version ?? machine.version },
-    activation: { inForce: more.activation ?? 6 },
     applied: { index: 100 },
     term: 2,
     trouble: 'n1 is catching up',
@@ -121,7 +119,7 @@ describe('the origin of a stored schedule', () => {
   const unmarked = { op: 'setschedules', name: 'q', schedules: [] } as const;
   const marked = { ...unmarked, origin: 'checked' } as const;
 
-  /** Returns what is sent for a member, for a ticket holder, and for a ticket holder of release 0.8.0. */
+  /** Returns what is sent for a member, for a ticket holder, and for a ticket holder that sends no origin. */
   const sentBy = (gateway: Gateway) =>
     [
       gateway.adaptAndAdmit(marked),
@@ -129,22 +127,7 @@ describe('the origin of a stored schedule', () => {
       gateway.adaptAndAdmit(unmarked, true),
     ].map((verdict) => (verdict as Admitted).command);
 
-  it('is dropped before the activation, also for a ticket holder', () => {
-    expect(sentBy(gatewayWith(null, { activation: 0 }))).toStrictEqual([unmarked, unmarked, unmarked]);
-  });
-
-  it('is refused before the activation in a command that must be sent as it is', () => {
-    const gateway = gatewayWith(null, { activation: 0 });
-    expect(gateway.errorOf(gateway.admit(marked) as Refusal)).toMatchObject({
-      code: 'REJECTED',
-      outcome: 'not-applied',
-      message: expect.stringContaining('needs the activation'),
-    });
-    expect(gateway.reserved.commands).toBe(0);
-    expect(gateway.admit(unmarked).refused).toBeNull();
-  });
-
-  it('is sent from the activation on', () => {
+  it('says whether a ticket holder has set it', () => {
     const gateway = gatewayWith(null);
     expect(sentBy(gateway)).toEqual(
       ['checked', 'claimed', 'untrusted'].map((origin) => ({ ...unmarked, origin })),

@@ -28,7 +28,11 @@ async function startAndStop(options: Parameters<typeof openMember>[0] = {}): Pro
 }
 
 describe('a member with a peer port', () => {
-  const withPort = async () => ({ listen: `127.0.0.1:${await freePort()}`, key: 'k'.repeat(32), timing: { heartbeatMs: 20, electionMinMs: 100, electionMaxMs: 200 } });
+  const withPort = async () => ({
+    listen: `127.0.0.1:${await freePort()}`,
+    key: 'k'.repeat(32),
+    timing: { heartbeatMs: 20, electionMinMs: 100, electionMaxMs: 200 },
+  });
 
   it.each([
     ['peers', { peers: undefined }],
@@ -57,9 +61,20 @@ describe('a member with a peer port', () => {
   });
 
   it('creates no cluster with --bootstrap and an empty SMALTI_PEERS', async () => {
-    const flags = { id: 'n1', listen: '127.0.0.1:1', http: '127.0.0.1:2', data, 'key-file': 'key', bootstrap: true };
-    const settingOf = async (environment: Record<string, string>) => (await nodeSettings(flags, environment)).emptyPeerSetting;
-    expect(await Promise.all([{ SMALTI_PEERS: '' }, { SMALTI_JOIN: '' }].map(settingOf as never))).toEqual(['SMALTI_PEERS', undefined]);
+    const flags = {
+      id: 'n1',
+      listen: '127.0.0.1:1',
+      http: '127.0.0.1:2',
+      data,
+      'key-file': 'key',
+      bootstrap: true,
+    };
+    const settingOf = async (environment: Record<string, string>) =>
+      (await nodeSettings(flags, environment)).emptyPeerSetting;
+    expect(await Promise.all([{ SMALTI_PEERS: '' }, { SMALTI_JOIN: '' }].map(settingOf as never))).toEqual([
+      'SMALTI_PEERS',
+      undefined,
+    ]);
   });
 });
 

@@ -10,8 +10,7 @@ const CONTENT = '# Smalti keeps private data here.\n*\n';
  * kept. It never rejects, because a full or read-only disk must still open.
  */
 export async function ignoreInGit(folder: string): Promise<void> {
-  // The parent's file covers this folder. `smalti start --fresh` of release 0.8.0 would leave a second one in
-  // each node's directory, and the nodes would then refuse their directories.
+  // The parent's file covers this folder.
   if ((await readFile(join(folder, '..', GIT_IGNORE_FILE), 'utf8').catch(() => '')) === CONTENT) return;
   const file = join(folder, GIT_IGNORE_FILE);
   try {

@@ -206,9 +206,9 @@ export interface JoinOptions<Command, Query, Result> {
   readonly ordered?: (order: AdminOperation) => void;
   /**
    * Makes this node create a cluster with its `peers`, which must then list this node too. Without `peers`,
-   * it creates a cluster of one, at its transport's address, but `peers: undefined` is refused. Without this option, nodes that list the same
-   * peers bootstrap together. The option has no effect once a cluster has this node as a member, even if the
-   * node's directory is empty.
+   * it creates a cluster of one, at its transport's address, but `peers: undefined` is refused. Without this
+   * option, nodes that list the same peers bootstrap together. The option has no effect once a cluster has
+   * this node as a member, even if the node's directory is empty.
    *
    * Joining the group always fails with `BAD_OPTION` if this option is combined with addresses in `join`,
    * with `discovery`, or with `preference: 'observer'`.

@@ -168,7 +168,7 @@ export interface MachineVersionStatus {
 
 /** Shows whether a group follows the rules of this release. An upgrade is complete once it does. */
 export interface ActivationStatus {
-  /** The activation at this node's applied index, or 0 if the group follows the rules of release 0.8.0. */
+  /** The activation at this node's applied index, or 0 if none has been logged up to there. */
   readonly inForce: number;
   /** The activation of this release. The leader logs it once every member runs this release. */
   readonly newest: number;

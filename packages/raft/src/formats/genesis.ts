@@ -20,7 +20,10 @@ export interface Genesis {
   readonly configuration: Configuration;
   /** The initial state machine version: the oldest version that the bootstrapping node supports. */
   readonly machineVersion: number;
-  /** The activation with which the cluster begins. It is absent if a founder ran release 0.8.0 or older. */
+  /**
+   * The activation with which the cluster begins. It is absent in clusters that are older than the first
+   * activation.
+   */
   readonly activation?: number;
 }
 

@@ -33,7 +33,6 @@ export function createServiceHost(group: GroupComponents): ServiceHost {
     maxMs: prepareLimitMs(timing),
     maxCommandBytes: group.limits.maxCommandBytes,
     version: () => group.replica?.applier.version.current ?? 1,
-    activation: () => group.replica?.applier.activation ?? 0,
     applied: () => group.applied(),
     cluster: () => group.replica?.genesisEntry.genesis.cluster ?? null,
     // The calendar offset is unknown only while the state is unreadable, and `checkReads` then discards the

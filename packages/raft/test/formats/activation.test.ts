@@ -61,17 +61,21 @@ describe('the stored activation', () => {
     );
     expect(toHex(encodeRoot({ ...root, activation: 6 }))).toBe(sample);
     expect(decodeRoot(fromHex(sample))).toEqual({ ...root, activation: 6 });
+    const seventh = fromHex(sample.replace(hexOf('activation 6'), hexOf('activation 7')));
+    expect([encodeRoot({ ...root, activation: 7 }), decodeRoot(seventh).activation]).toEqual([seventh, 7]);
     expect(decodeRoot(encodeRoot(root))).toStrictEqual(root);
   });
 
   it('of a later release stays in the signature, so that no machine matches it', () => {
-    const machine = { signature: 'app/1 (activation 7: upgrade Smalti)', version: 3 };
-    expect(decodeRoot(encodeRoot({ ...root, activation: 7 }))).toEqual({ ...root, machine });
+    const machine = { signature: 'app/1 (activation 8: upgrade Smalti)', version: 3 };
+    expect(decodeRoot(encodeRoot({ ...root, activation: 8 }))).toEqual({ ...root, machine });
   });
 });
 
 it('a defined machine whose package ignores the activation is refused', () => {
   const definedWith = (diagnostics: object) => Object.assign(noopMachine(), { [DIAGNOSTICS]: diagnostics });
-  expect(() => CheckedMachine.of(definedWith({}))).toThrow('comes from an older release of Smalti');
-  expect(() => CheckedMachine.of(definedWith({ activation: 6 }))).not.toThrow();
+  expect(() => CheckedMachine.of(definedWith({ activation: 6 }))).toThrow(
+    'comes from an older release of Smalti',
+  );
+  expect(() => CheckedMachine.of(definedWith({ activation: 7 }))).not.toThrow();
 });

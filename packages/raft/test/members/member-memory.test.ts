@@ -237,7 +237,7 @@ describe('a voter whose application takes its memory', () => {
     expect(nodes.full).toEqual(all('n3'));
   });
 
-  it('is full if it reports no size, as release 0.7.0 and paged nodes do', () => {
+  it('is full if it reports no size, as paged nodes do', () => {
     const nodes = withLeak();
     nodes.of('n3').report({ used: 152 * MIB, limit: 120 * MIB });
     expect(nodes.full).toEqual(all('n3'));
@@ -245,7 +245,7 @@ describe('a voter whose application takes its memory', () => {
     expect(nodes.full).toEqual(all());
   });
 
-  it('is judged by its own report, even if a node of release 0.7.0 relays it as full', () => {
+  it('is judged by its own report, even if a peer relays it as full', () => {
     const nodes = withLeak();
     const bond = { peer: member('n2') } as unknown as Bond;
     nodes

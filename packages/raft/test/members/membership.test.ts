@@ -78,20 +78,6 @@ it('a transfer is requested again only when the leader may have changed, since a
   await sim.complete(asked);
 });
 
-it('leave() asks again while a leader of release 0.8.0 answers older-member', async () => {
-  const { sim, sent, membership } = new World();
-  const leaving = membership.members.leave({ timeoutMs: 10_000 }).catch((error: SmaltiError) => error);
-  await sim.runFor(1);
-  const text = 'the leader has never been connected to c';
-  const reply = { type: 'member-reply', id: 1, refusal: 'older-member', text, index: 0, addresses: [] };
-  membership.received(key('b'), reply as never);
-  expect(await sim.complete(leaving)).toMatchObject({
-    code: 'TIMEOUT',
-    message: expect.stringContaining(text),
-  });
-  expect(sent.length).toBeGreaterThan(1);
-});
-
 it('a node that was reported as unknown stops being so once it has a leader', () => {
   const { membership } = new World();
   const reply = {

@@ -173,14 +173,13 @@ describe.each([
 
 it.each<[Record<string, string>, KvResult, number]>([
   [{}, { kind: 'ok' }, 204],
-  [{ 'if-match': '*' }, { kind: 'ok' }, 204],
-  [{ 'if-none-match': '*' }, { kind: 'ok' }, 204],
-  [{ 'if-match': '*' }, { kind: 'value', value: null }, 412],
-  [{ 'if-none-match': '*' }, { kind: 'value', value: null }, 412],
   [{ 'if-match': OLD }, { kind: 'results', results: [{ kind: 'ok' }] }, 204],
-])('a resent PUT with %o repeats the result %o that 0.8.0 has logged', async (condition, result, status) => {
-  group.execute = async () => ({ result, at: cursor(2, 1) });
-  expect((await send('PUT', { ...NUMBERED, ...condition })).status).toBe(status);
-  storeMap();
-  expect((await send('PUT', { ...NUMBERED, ...condition })).status).toBe(status);
-});
+])(
+  'a resent PUT with %o repeats the result %o that its session has stored',
+  async (condition, result, status) => {
+    group.execute = async () => ({ result, at: cursor(2, 1) });
+    expect((await send('PUT', { ...NUMBERED, ...condition })).status).toBe(status);
+    storeMap();
+    expect((await send('PUT', { ...NUMBERED, ...condition })).status).toBe(status);
+  },
+);

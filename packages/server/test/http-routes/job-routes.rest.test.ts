@@ -422,7 +422,7 @@ describe('the changes', () => {
     'jobs/delete-before?state=waiting',
     'jobs/delete-before?before=1-0',
     'jobs/delete-before?state=waiting&before=1-0&limit=',
-  ])('take a bound only on the routes that release 0.8.0 lacks, and demand it there: %s', async (path) => {
+  ])('take a bound only on the routes that end in -before, and demand it there: %s', async (path) => {
     await using work = await new WorkFixture().listen();
     work.put('mails', ['a']);
     expect((await call(work, `/admin/${path.replace('?', '?queue=mails&')}`, ADMIN)).status).toBe(400);

@@ -6,7 +6,7 @@ import {
   type LiveStore,
 } from '@smalti/client';
 import { encodeQuery, LOADING } from '@smalti/client/internal';
-import { compareBytes , SmaltiError } from '@smalti/core';
+import { compareBytes, SmaltiError } from '@smalti/core';
 import type { ServiceDefinition } from '@smalti/machine/internal';
 import {
   createContext,
@@ -142,7 +142,9 @@ export function createHooksWith<Commands, Queries>(connect: Connect): ReactHooks
   return { SmaltiProvider, useClient, useLive, useList } as ReactHooks<Commands, Queries>;
 }
 
-/** @throws SmaltiError `BAD_OPTION` for a value that is the same for all users, so that no change would show. */
+/**
+ * @throws SmaltiError `BAD_OPTION` for a value that is the same for all users, so that no change would show.
+ */
 function keyOfUser(user: unknown): string | undefined {
   if (user == null) return undefined;
   const isObject = typeof user === 'object' || typeof user === 'function';

@@ -151,7 +151,9 @@ describe('the provider', () => {
   it('refuses a user that is the same for all users, and takes any id', () => {
     const { SmaltiProvider } = createHooksWith(vi.fn());
     const show = (user: unknown) => () =>
-      renderToString(createElement(SmaltiProvider, { addresses: 'n1', user: user as string, ticket: () => null }, 'page'));
+      renderToString(
+        createElement(SmaltiProvider, { addresses: 'n1', user: user as string, ticket: () => null }, 'page'),
+      );
     for (const user of [{ id: 'ada' }, ['ada'], () => 'ada', true, Number.NaN, String({})])
       expect(show(user)).toThrow('pass the id of the user');
     for (const user of ['ada', '', 7, 7n, false, null, undefined]) expect(show(user)()).toBe('page');

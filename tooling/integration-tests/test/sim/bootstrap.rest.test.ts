@@ -139,7 +139,10 @@ describe('bootstrapping a group', () => {
     const cluster = counterCluster({ size: 1 });
     const { group } = await cluster.boot('n1', { bootstrap: true, peers: undefined as never });
     await cluster.sim.runFor(10);
-    expect(group.status()).toMatchObject({ cluster: null, trouble: expect.stringContaining('peers is undefined') });
+    expect(group.status()).toMatchObject({
+      cluster: null,
+      trouble: expect.stringContaining('peers is undefined'),
+    });
   });
 
   it('does not wait on nodes that have no disk or cannot be dialled', async () => {

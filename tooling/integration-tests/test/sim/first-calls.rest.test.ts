@@ -53,38 +53,41 @@ it.each([1, 2, 3, 4, 5, 6])('data of version %i serves its first calls while a m
   });
 });
 
-it.each([1, 4])('under a leader of 0.8.0 at version %i, writes wait until an upgraded node leads', (old) => {
-  const machine = (isUpgraded: boolean) => (isUpgraded ? new KvMachine() : releasedKeyspace(old));
-  const cluster: Cluster = new WholeCluster({ seed: 3, machine });
-  return cluster.run(async () => {
-    await cluster.ready();
-    await cluster.member('n1').group.members.transfer('n1');
-    await cluster.upgrade('n2');
-    await cluster.sleep(2_000);
-    const { group, api } = cluster.member('n2');
-    const rows = (api as Smalti).map('rows');
-    await expect(rows.set('key', 1)).rejects.toMatchObject({
-      code: 'TIMEOUT',
-      outcome: 'not-applied',
-      retryable: true,
-      message: expect.stringContaining('transfer the leadership to an upgraded node'),
+it.each([1, 4])(
+  'under a leader whose keyspace ends at version %i, writes wait until an upgraded node leads',
+  (old) => {
+    const machine = (isUpgraded: boolean) => (isUpgraded ? new KvMachine() : releasedKeyspace(old));
+    const cluster: Cluster = new WholeCluster({ seed: 3, machine });
+    return cluster.run(async () => {
+      await cluster.ready();
+      await cluster.member('n1').group.members.transfer('n1');
+      await cluster.upgrade('n2');
+      await cluster.sleep(2_000);
+      const { group, api } = cluster.member('n2');
+      const rows = (api as Smalti).map('rows');
+      await expect(rows.set('key', 1)).rejects.toMatchObject({
+        code: 'TIMEOUT',
+        outcome: 'not-applied',
+        retryable: true,
+        message: expect.stringContaining('transfer the leadership to an upgraded node'),
+      });
+      // Writes that wait time out together.
+      const codes: string[] = [];
+      for (const key of ['a', 'b', 'c']) rows.set(key, 1).catch(({ code }) => codes.push(code));
+      await cluster.sleep(11_000);
+      expect(codes).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
+      const client = (await cluster.connect('n2')) as Smalti;
+      await expect(client.map('rows').set('key', 1)).rejects.toThrow(/^(?!.*upgrade all).*timed out/);
+      const write = rows.set('key', 2, { timeoutMs: 60_000 });
+      await cluster.sleep(12_000);
+      for (const id of ['n1', 'n3']) cluster.upgraded.add(id);
+      cluster.kill('n3');
+      await cluster.restart('n1');
+      await write;
+      expect([await rows.get('key'), group.status().machineVersion.inForce]).toEqual([2, 7]);
     });
-    // Writes that wait time out together.
-    const codes: string[] = [];
-    for (const key of ['a', 'b', 'c']) rows.set(key, 1).catch(({ code }) => codes.push(code));
-    await cluster.sleep(11_000);
-    expect(codes).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
-    const client = (await cluster.connect('n2')) as Smalti;
-    await expect(client.map('rows').set('key', 1)).rejects.toThrow(/^(?!.*upgrade all).*timed out/);
-    const write = rows.set('key', 2, { timeoutMs: 60_000 });
-    await cluster.sleep(12_000);
-    for (const id of ['n1', 'n3']) cluster.upgraded.add(id);
-    cluster.kill('n3');
-    await cluster.restart('n1');
-    await write;
-    expect([await rows.get('key'), group.status().machineVersion.inForce]).toEqual([2, 7]);
-  });
-});
+  },
+);
 
 it('a node that replays the entries of older versions answers as the others do', () => {
   let version = 1;

@@ -459,7 +459,7 @@ export const PROMISES = {
     subject: 'Services',
     text: "A page's cursor is encrypted, and stays valid through failovers, rebuilds and restores.",
     conditions:
-      'An upgraded group issues plain cursors until the activation. A restore to an earlier time makes later cursors invalid.',
+      'A group with older data issues plain cursors until its leader has stored a secret. A restore to an earlier time makes later cursors invalid.',
   },
   'unique-values-stay-unique': {
     subject: 'Services',

@@ -96,7 +96,6 @@ export async function setSchedules<V>(
     }
     commands.at(-1)?.push(setting);
   }
-  // A node drops the origin before the activation.
   const { origin } = queue.defaults;
   return await sendEach(
     at,

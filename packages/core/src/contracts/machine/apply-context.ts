@@ -20,9 +20,9 @@ export interface ApplyContext {
    */
   readonly version: number;
   /**
-   * The [activation](docs/reference/words.md#activation) that is in force at this entry: 6 once every member
-   * has run release 0.9.0 or newer, and 0 before. The runtime always sets it. To change the rules of your own
-   * machine, use `version`.
+   * The [activation](docs/reference/words.md#activation) that is in force at this entry: 7 once every member
+   * has run this release, 6 before that, and 0 in the oldest logs. The runtime always sets it. To change the
+   * rules of your own machine, use `version`.
    */
   readonly activation?: number;
 }

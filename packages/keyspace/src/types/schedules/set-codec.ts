@@ -33,7 +33,7 @@ const originField: Field<ValueOrigin> = {
 const requiredFields = { name: text, schedules: list(scheduleField) };
 const required = record(requiredFields);
 
-/** The fields of `setschedules`. Release 0.8.0 cannot decode `origin`, so it needs the activation. */
+/** The fields of `setschedules`. Entries from before activation 6 have no `origin`. */
 export const setFields: typeof requiredFields & { origin?: Field<ValueOrigin> } = {
   ...requiredFields,
   origin: originField,

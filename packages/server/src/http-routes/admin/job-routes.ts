@@ -80,8 +80,7 @@ const ROUTE_DEFINITIONS: readonly JobRoute[] = [
       'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts the changed jobs, and `done` is false if the request timed out before it had handled all jobs.',
     prepare: (context, service) => planDrain(context, service, null),
   },
-  // A node of release 0.8.0 would ignore the parameter `before`, and change all jobs. So the changes with a
-  // bound are routes of their own.
+  // The changes with a bound are routes of their own, so that a forgotten bound cannot change all jobs.
   {
     path: '/admin/queues/drain-before',
     parameters: ['queue', 'before'],

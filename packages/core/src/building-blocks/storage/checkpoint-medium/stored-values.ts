@@ -1,4 +1,4 @@
-/* This file defines the keys and values in a medium. Stores that release 0.8.0 generated have them too. */
+/* This file defines the keys and values in a medium. Stores from the older template have them too. */
 import { jsonCodec } from '../../../codec/codec.ts';
 import type { ChunkName, Manifest } from '../../../contracts/storage/snapshot-store.ts';
 import { SmaltiError } from '../../../errors/smalti-error.ts';

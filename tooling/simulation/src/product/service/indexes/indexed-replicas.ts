@@ -204,16 +204,15 @@ export class IndexedReplicas implements CardObserver {
   }
 
   /**
-   * Every simulated group is activated from its start. So the steps of a group whose state is older than its
-   * secret see no activation for a while, as in a rolling upgrade, and the group issues plain cursors.
+   * A state that is older than its secret gets it from the leader's first step. That step fails for a while,
+   * as on a leader that cannot log it yet, so that the group issues plain cursors.
    */
   #delaySecret(call: RoundCall): RoundCall {
     const { world, isChecking } = this.#cluster;
-    if (isChecking || String.fromCharCode(...(callNameBytes(call.command) ?? [])) !== '@index') return call;
+    if (isChecking || this.log.current.storedSecret !== undefined) return call;
+    if (String.fromCharCode(...(callNameBytes(call.command) ?? [])) !== '@index') return call;
     this.#secretDueAt ??= world.sim.now + this.#random.between(0, MAX_SECRET_DELAY_MS);
-    return world.sim.now < this.#secretDueAt
-      ? { ...call, context: { ...call.context, activation: 0 } }
-      : call;
+    return world.sim.now < this.#secretDueAt ? { ...call, mayRun: false } : call;
   }
 
   #mayRefuseToSort(rows: readonly Row[], store: RawStore): boolean {
