@@ -166,7 +166,7 @@ describe('forgetting objects of layout 1', () => {
   /** Returns a leader whose store dates each object by that leader's clock. */
   function createLeader(): Leader {
     const archive = new MemoryArchive({ clock: { wallNow: () => leader.date } });
-    const leader: Leader = new Leader(archive, { isRequested: true });
+    const leader: Leader = new Leader(archive);
     return leader;
   }
 
@@ -194,7 +194,7 @@ describe('forgetting objects of layout 1', () => {
     const leader = createLeader();
     await leader.backUp();
     leader.write(1);
-    await leader.save();
+    await leader.handOver();
     return leader;
   }
 
@@ -213,7 +213,7 @@ describe('forgetting objects of layout 1', () => {
     const copy = original.elect('rehearsal', 5);
     original.write(3);
     await original.backUp();
-    await copy.save();
+    await copy.handOver();
     copy.archive.objects.set(`v2/${CLUSTER}/access-check`, Uint8Array.of(0));
     await forget(copy, copy.name);
     expect(copy.keys(/^v2/)).toEqual([]);
@@ -229,10 +229,18 @@ describe('forgetting objects of layout 1', () => {
     expect(planned.warnings).toEqual([expect.stringContaining(`will remain as history ${name}`)]);
   });
 
-  it.each(['ends/', /^v2.*packs/])('is refused without %s', async (lost) => {
+  it('is refused without a whole checkpoint in layout 2', async () => {
     const leader = await upgrade();
-    leader.lose(lost);
+    leader.lose(/^v2.*packs/);
     await expect(plan(leader, null)).rejects.toThrow('layout 1 is still needed');
+  });
+
+  it('names the folders to delete if the switch has no end, and layout 2 needs nothing in them', async () => {
+    const leader = await upgrade();
+    leader.lose('ends/');
+    await expect(plan(leader, null)).rejects.toThrow(`delete the folders v1/${CLUSTER}/ and log/${CLUSTER}/`);
+    leader.lose(OLD_KEY);
+    expect(await leader.verifiedRanges()).toEqual([[6, 7]]);
   });
 
   it('deletes the writes after a rollback only by their name, eight days later', async () => {
@@ -251,7 +259,7 @@ describe('forgetting objects of layout 1', () => {
 
   it('spares an old copy until it is named', async () => {
     const { leader, copy } = await forkOld();
-    await leader.save();
+    await leader.handOver();
     await forget(leader, null);
     const [, other, ...rest] = await leader.histories();
     expect([await copy.verifiedRanges(other), rest]).toEqual([[[2, copy.commit]], []]);
@@ -264,7 +272,7 @@ describe('forgetting objects of layout 1', () => {
     const { leader, copy } = await forkOld();
     const oldEnd = leader.commit;
     leaveGap(leader);
-    const first = await leader.save();
+    const first = await leader.handOver();
     expect(await leader.verifiedRanges()).toEqual([[first, leader.commit]]);
     expect(await leader.select(copy.date)).toBeNull();
     const old = (await leader.histories()).slice(1);
@@ -289,11 +297,11 @@ describe('forgetting objects of layout 1', () => {
     const put = leader.archive.put.bind(leader.archive);
     leader.archive.put = (key, ...rest) =>
       key.includes('packs/') ? Promise.reject(new Error('full')) : put(key, ...rest);
-    await expect(leader.save()).rejects.toThrow('full');
+    await expect(leader.handOver()).rejects.toThrow('full');
     leader.archive.put = put;
     const bridged = leader.commit - 1;
     leaveGap(leader);
-    const first = await leader.save();
+    const first = await leader.handOver();
     expect(await leader.verifiedRanges()).toEqual([
       [2, expect.toSatisfy((last) => last >= bridged)],
       [first, leader.commit],

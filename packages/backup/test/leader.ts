@@ -2,6 +2,8 @@ import { type Clock, type Entry, textCodec, toHex } from '@smalti/core';
 import type { Ancestry, AncestryPort, Epoch } from '@smalti/core-internal';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { expect } from 'vitest';
+import { PLACEHOLDER_BODY } from '../src/ancestry/epoch-objects.ts';
+import { shortName } from '../src/archive/log-layout.ts';
 import { ArchiveClient, ArchivedHistory, type ClusterOrigin, type RestorePoint } from '../src/index.ts';
 import { ArchiveWriter, type ArchiveWriterOptions } from '../src/internal.ts';
 import { CLUSTER, Replica, signal } from './replica.ts';
@@ -51,7 +53,7 @@ export class Leader extends Replica implements AncestryPort {
       }),
       warn,
     };
-    const options = { isRequested: false, term: this.term, warn, ...this.#options };
+    const options = { term: this.term, warn, ...this.#options };
     this.#writer ??= new ArchiveWriter(this.createClient(), source, this, options);
     return this.#writer;
   }
@@ -123,6 +125,23 @@ export class Leader extends Replica implements AncestryPort {
     await this.writer.prepare(signal);
     const index = this.checkpoint();
     await this.saveAgain();
+    return index;
+  }
+
+  /**
+   * Like `save`, but joins the layouts as a leader of releases 0.7.0 to 0.9.0 did: it continues the old log
+   * past the checkpoint, and stores a bridge before the checkpoint and an end after it.
+   */
+  async handOver(): Promise<number> {
+    await this.writer.prepare(signal);
+    const index = this.checkpoint();
+    await this.uploadLog();
+    const mark = (folder: string, at: number, suffix: string | number) =>
+      this.archive.put(`v2/${CLUSTER}/${folder}/${this.epochs.at(-1)?.id}-${at}-${suffix}`, PLACEHOLDER_BODY, signal);
+    await this.flush();
+    await mark('bridges', index, shortName((this.checkpoints.at(-1) as Checkpoint).manifest));
+    await this.saveAgain();
+    await mark('ends', this.commit, this.now);
     return index;
   }
 

@@ -25,9 +25,9 @@ async function runTerms(): Promise<Leader> {
 }
 
 async function upgrade(): Promise<Leader> {
-  const leader = new Leader(undefined, { isRequested: true });
+  const leader = new Leader();
   await leader.backUp();
-  await leader.save();
+  await leader.handOver();
   return leader;
 }
 

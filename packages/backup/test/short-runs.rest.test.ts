@@ -151,8 +151,9 @@ describe('the epochs of many starts', () => {
   });
 
   it('stay until the backups of layout 1 are forgotten', async () => {
-    const program = new Program({ ...KEEP_LITTLE, isRequested: true });
+    const program = new Program(KEEP_LITTLE);
     await program.leader.backUp();
+    await program.leader.handOver();
     await program.start(30, HOUR, 10);
     expect(program.count('epochs/')).toBeGreaterThan(290);
     await (await planForget(program.leader.client, CLUSTER, 'old-layout', signal)).run(signal);

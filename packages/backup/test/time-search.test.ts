@@ -95,10 +95,10 @@ it('reports a corrupt segment that has the time', async () => {
 });
 
 it('selects times on both sides of the switch, and refuses one that both show', async () => {
-  const leader = new Leader(undefined, { isRequested: true });
+  const leader = new Leader();
   await leader.backUp();
   const before = writeAround(leader);
-  await leader.save();
+  await leader.handOver();
   const after = writeAround(leader);
   await leader.flush();
   for (const { time, index } of [before, after])
@@ -110,12 +110,12 @@ it('selects times on both sides of the switch, and refuses one that both show', 
 });
 
 it('only warns of a corrected jump from before the switch', async () => {
-  const leader = new Leader(undefined, { isRequested: true });
+  const leader = new Leader();
   await leader.backUp();
   const jump = leader.commit;
   leader.jumpAhead(60 * DAY, 0);
   await leader.setClockBack(60 * DAY);
-  await leader.save();
+  await leader.handOver();
   const { time, index } = writeAround(leader);
   await leader.flush();
   expect(await leader.select(time)).toEqual({ index, jumps: [jump] });

@@ -32,6 +32,7 @@ export class EpochLogUploader {
   readonly #client: ArchiveClient;
   readonly #source: LogSource;
   readonly #keeper: EpochKeeper;
+  readonly #isReady: () => boolean;
   /**
    * The archived checkpoints and segments of the own line that are not in cold storage. The checkpoints are
    * in ascending order.
@@ -48,10 +49,12 @@ export class EpochLogUploader {
    */
   #earlyListing: { readonly isArchiveAhead: boolean } | null = null;
 
-  constructor(client: ArchiveClient, source: LogSource, keeper: EpochKeeper) {
+  /** @param isReady the uploader does nothing until this returns true. */
+  constructor(client: ArchiveClient, source: LogSource, keeper: EpochKeeper, isReady: () => boolean) {
     this.#client = client;
     this.#source = source;
     this.#keeper = keeper;
+    this.#isReady = isReady;
   }
 
   /**
@@ -75,6 +78,7 @@ export class EpochLogUploader {
    * @throws SmaltiError `ARCHIVE_FAILED`, or the errors of the log.
    */
   async upload(signal: AbortSignal): Promise<void> {
+    if (!this.#isReady()) return;
     const { log } = this.#source;
     try {
       const { group } = this.#keeper;
@@ -126,6 +130,7 @@ export class EpochLogUploader {
    * `EpochKeeper.answerOthers`. Returns the ids of the listed segments that belong to another history.
    */
   async check(signal: AbortSignal): Promise<readonly string[]> {
+    if (!this.#isReady()) return [];
     await this.#keeper.answerOthers(signal);
     await this.upload(signal);
     if (this.#archivedRange === null) return [];

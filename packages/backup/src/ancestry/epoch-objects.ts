@@ -10,6 +10,8 @@
  *   epochs/probe-<random>-<epoch>-<index>    a leader's answer
  *   bridges/<epoch>-<index>-<root>           a checkpoint that the log of layout 1 names too
  *   ends/<epoch>-<index>-<time>              the entry after which this history wrote nothing in layout 1
+ *
+ * Bridges and ends are only read.
  */
 import { type ArchiveObject, type ClusterId, SmaltiError, textCodec } from '@smalti/core';
 import type { Epoch } from '@smalti/core-internal';
@@ -109,12 +111,9 @@ export function answerKey(probe: string, { epoch, index }: Position): string {
   return `${probe}-${epoch}-${index}`;
 }
 
-export function bridgeKey(cluster: ClusterId, { epoch, index }: Position, name: string): string {
-  return `${clusterFolder(cluster)}bridges/${epoch}-${index}-${name}`;
-}
-
-export function endKey(cluster: ClusterId, { epoch, index, time }: Required<Position>): string {
-  return `${clusterFolder(cluster)}ends/${epoch}-${index}-${time}`;
+/** `smalti forget` writes this key to test whether the store accepts writes. */
+export function accessCheckKey(cluster: ClusterId): string {
+  return `${clusterFolder(cluster)}access-check`;
 }
 
 /**

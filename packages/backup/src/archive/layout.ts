@@ -161,6 +161,29 @@ export async function listGenerations(
   return groupByGeneration(await client.list(checkpointFolder(layout, cluster), signal));
 }
 
+export function hasCheckpointInLayout2(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return client.hasKey(checkpointFolder(2, cluster), /\/manifests\//, signal);
+}
+
+/** Returns the folders that hold a cluster's objects in layout 1. */
+export function oldFolders(cluster: ClusterId): string[] {
+  return [checkpointFolder(1, cluster), `log/${cluster}/`];
+}
+
+/** Returns true if the cluster has an object in layout 1. Each listing ends at its first key. */
+export async function hasOldObjects(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  signal: AbortSignal,
+): Promise<boolean> {
+  for (const folder of oldFolders(cluster)) if (await client.hasKey(folder, /./, signal)) return true;
+  return false;
+}
+
 /**
  * Lists the checkpoints of all clusters in an archive, in ascending order of log index and then of
  * generation.

@@ -6,9 +6,10 @@
  * a writer in layout 2, it stores a *probe* object, which every running leader answers. A writer in layout 1
  * cannot answer, so its history must have had no upload for eight days.
  */
-import { type ClusterId, SmaltiError, toHex } from '@smalti/core';
+import { type ArchiveObject, type ClusterId, SmaltiError, toHex } from '@smalti/core';
 import type { EpochHistory } from '../ancestry/epoch-history.ts';
 import {
+  accessCheckKey,
   clusterFolder,
   epochKey,
   listEpochs,
@@ -24,6 +25,7 @@ import {
   indexKey,
   type LogPoint,
   manifestKey,
+  oldFolders,
   packKey,
 } from '../archive/layout.ts';
 import { type Segment, segmentKey } from '../archive/log-layout.ts';
@@ -36,7 +38,6 @@ import {
   unmergedRanges,
 } from '../download/history-part.ts';
 import { DAY_MS } from '../upload/retention.ts';
-import { accessCheckKey, listOldObjects } from './location.ts';
 import { type ClusterSurvey, type OldHistory, partsOf, precedesEnd, surveyCluster } from './reader.ts';
 
 /** A leader checks for probes once a minute, so it has two chances to answer within this time. */
@@ -104,10 +105,9 @@ export async function planForget(
     const reason = `nothing can be deleted, because other histories may need every object of ${describe(target)}`;
     throw refusal(client, [reason, ...explainMissingEpochs(survey, planned)].join('. '));
   }
-  const listed = [
-    ...(await listOldObjects(client, cluster, signal)),
-    ...(await client.list(clusterFolder(cluster), signal)),
-  ];
+  let listed: readonly ArchiveObject[] = [];
+  for (const folder of [...oldFolders(cluster), clusterFolder(cluster)])
+    listed = listed.concat(await client.list(folder, signal));
   const sizeOf = (some: ReadonlySet<string>): number =>
     listed.reduce((sum, { key, bytes }) => sum + (some.has(key) ? bytes : 0), 0);
   const deleteSelected = async ({ steps }: Selection, stop: AbortSignal): Promise<void> => {
@@ -249,7 +249,7 @@ async function whenUnwritten(
     }
     // The probe may have taken the last space, and left none for an answer.
     if (isProbing) await tryPut(accessCheckKey(cluster));
-    // A leader may have left this key too, with which the location would go on counting as switched.
+    // An interrupted run may have left this key too.
     await client.delete(accessCheckKey(cluster), signal);
     const survey = await surveyCluster(client, cluster, signal);
     if (isProbing && !survey.probes.includes(probe))
@@ -276,7 +276,7 @@ async function select(
   target: ForgetTarget,
   signal: AbortSignal,
 ): Promise<Selection> {
-  if (target === 'old-layout') return await selectOldLayout(client, survey, signal);
+  if (target === 'old-layout') return await selectOldLayout(client, cluster, survey, signal);
   // An earlier epoch's name is not accepted. Once its history is deleted, it would select the one that has
   // branched from it.
   const current = survey.current.find(({ name }) => name === target.history);
@@ -343,12 +343,18 @@ function selectOldHistory({ old }: ClusterSurvey, { history, heirs, strayBridges
 
 async function selectOldLayout(
   client: ArchiveClient,
+  cluster: ClusterId,
   survey: ClusterSurvey,
   signal: AbortSignal,
 ): Promise<Selection> {
   const { generations, segments, recordKeys } = survey.oldListing;
   if (generations.length + segments.length + recordKeys.length === 0)
     throw refusal(client, 'the cluster has no objects in layout 1');
+  if (survey.current.every(({ ends }) => ends.length === 0))
+    throw refusal(
+      client,
+      `layout 1 may still be needed, because the archive records no finished switch to layout 2; once you no longer need those backups, delete the folders ${oldFolders(cluster).join(' and ')} yourself`,
+    );
   const independent: EpochHistory[] = [];
   for (const each of survey.current)
     if (each.ends.length > 0 && (await hasWholeCheckpoint(client, each, signal))) independent.push(each);

@@ -49,7 +49,7 @@ export function findNewerStates(survey: ClusterSurvey, history: JoinedHistory, i
       .slice(0, 1)
       .map((point) => ({ ...point, cause }));
   return [
-    ...newestOf('late', /* mark: late-objects */ late),
+    ...newestOf('late', late),
     ...newestOf('lost-segment', hasLostSegment ? unreachableEnd : []),
     ...newestOf(
       /* mark: lost-epoch-cause */ 'lost-epoch',

@@ -1,6 +1,5 @@
 /*
- * This file uploads one *segment*, which is an archive object with consecutive log entries, for the log
- * uploaders of both layouts. All entries of a segment have the same calendar offset. An upload succeeds only
+ * This file uploads one *segment*, which is an archive object with consecutive log entries. All entries of a segment have the same calendar offset. An upload succeeds only
  * if the store returns the object's last byte afterwards.
  */
 import { type ClusterId, type CommittedLog, type Entry, type Manifest, SmaltiError } from '@smalti/core';

@@ -40,9 +40,6 @@ import { checkHoldFlag, inspectTasks, showTasks } from './restored-tasks.ts';
 /** A smaller calendar offset of the old cluster's time is gone before the new cluster has started. */
 const CLOCK_TOLERANCE_MS = 1_000;
 
-const OLD_LAYOUT_ADVICE =
-  'the archive has only backups in layout 1, so the nodes refuse to start with it: give them a new archive location, or switch this one with --archive-layout 2\n';
-
 /** A node under construction, and its initial checkpoint. */
 interface RestoredNode extends Target {
   readonly node: NewNode;
@@ -144,10 +141,7 @@ export async function runRestore(
   }
   const fromArchive = source instanceof ArchiveSource ? file : undefined;
   printResult({ ...named, fromArchive }, restored, output);
-  if (source instanceof ArchiveSource && !json) {
-    if (await source.hasOnlyOldLayout()) output.out(OLD_LAYOUT_ADVICE);
-    output.error(lossWarning(restored));
-  }
+  if (source instanceof ArchiveSource && !json) output.error(lossWarning(restored));
   return ExitCode.done;
 }
 

@@ -237,19 +237,16 @@ describe('the advice after a restore', () => {
     return text;
   }
 
-  it("names the backup's group if the new one has another id, and the remedies for layout 1", async () => {
+  it("names the backup's group if the new one has another id", async () => {
     await upload(10);
     const text = await restore({});
     expect(text).toContain(`restore with --group ${OLD_GROUP}`);
-    expect(text).toMatch(/only backups in layout 1.*a new archive location.*--archive-layout 2/);
   });
 
-  it("warns if --group is not the backup's, and names no remedy for a location that has switched", async () => {
+  it("warns if --group is not the backup's", async () => {
     await upload(10);
-    await client.put(`v2/${'d4'.repeat(16)}/access-check`, Uint8Array.of(1), signal);
     const text = await restore({ group: 'b2'.repeat(32) });
     expect(text).toContain(`--group differs from the backup's group ${OLD_GROUP}`);
-    expect(text).not.toContain('layout 1');
   });
 });
 

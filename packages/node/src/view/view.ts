@@ -32,16 +32,8 @@ export interface ClusterView {
   readonly rehearsal: DemoView | null;
 }
 
-/**
- * The fields of `ArchiveStatus` that describe the history and the layout. A report omits those that are null.
- */
-export interface ArchiveNotes {
-  readonly history?: string | null;
-  readonly advice?: string | null;
-}
-
 /** The state of a cluster's backups to its archive. Its texts may come from the object store. */
-export interface BackupReport extends ArchiveNotes {
+export interface BackupReport {
   /**
    * `pending` means that the leader knows no backup yet, and no attempt has failed. `unknown` means that no
    * leader has reported.
@@ -54,14 +46,17 @@ export interface BackupReport extends ArchiveNotes {
   readonly reason: string | null;
   /** Problems that do not fail the backups but need an operator. */
   readonly warnings: readonly string[];
+  /** The name of the leader's history, if it has one. */
+  readonly history?: string;
 }
 
 /** A node's report on its own archive. The fields are those of `ArchiveStatus`. */
-export interface ArchiveReport extends ArchiveNotes {
+export interface ArchiveReport {
   readonly location: string;
   readonly ageMs: number | null;
   readonly error: string | null;
   readonly warnings: readonly string[];
+  readonly history?: string | null;
 }
 
 export interface MemberView {

@@ -18,21 +18,23 @@ function setUp(options: Partial<ArchiveBackupOptions> = {}) {
 }
 
 describe('the check before a start', () => {
-  it('refuses a location with layout 1, names the remedies, and writes nothing', async () => {
-    const { archive, platform, backup } = setUp();
-    await expect(backup.open(platform, CLUSTER, true)).rejects.toMatchObject({
-      code: 'ARCHIVE_FAILED',
-      message: expect.stringMatching(/a new archive location.*the option layout: '2' of archiveBackup/),
-    });
-    await expect(backup.open(platform, null, true)).rejects.toThrow('get that back with smalti restore');
-    expect(archive.objects.size).toBe(1);
-  });
+  it.each([undefined, 'auto', '2'] as const)(
+    'refuses a cluster with backups in layout 1 only, and writes nothing (layout: %s)',
+    async (layout) => {
+      const { archive, platform, backup } = setUp({ layout });
+      await expect(backup.open(platform, CLUSTER, true)).rejects.toMatchObject({
+        code: 'ARCHIVE_FAILED',
+        outcome: 'not-applied',
+        message: expect.stringMatching(/only in layout 1.*a new archive location/),
+      });
+      expect(archive.objects.size).toBe(1);
+    },
+  );
 
-  it('passes on request, unless the store refuses the new layout', async () => {
-    const { archive, platform, backup } = setUp({ layout: '2' });
-    await (await backup.open(platform, CLUSTER, true)).close();
-    archive.put = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
-    await expect(backup.open(platform, CLUSTER, true)).rejects.toThrow(`permissions under v2/${CLUSTER}/`);
+  it.each([null, toClusterId('b2'.repeat(16))])('passes the cluster %s without a warning', async (cluster) => {
+    const { platform, backup, warnings } = setUp({ layout: '2' });
+    await backup.open(platform, cluster, true);
+    expect(warnings).toEqual([]);
   });
 
   it('does not concern an observer', async () => {
@@ -65,11 +67,11 @@ describe('the check before a start', () => {
 });
 
 it('a backup serves one open group at a time', async () => {
-  const { platform, backup } = setUp({ layout: '2' });
-  const writer = await backup.open(platform, CLUSTER, true);
-  await expect(backup.open(platform, CLUSTER, true)).rejects.toThrow('once for each join');
+  const { platform, backup } = setUp();
+  const writer = await backup.open(platform, null, true);
+  await expect(backup.open(platform, null, true)).rejects.toThrow('once for each join');
   await writer.close();
-  await expect(backup.open(platform, CLUSTER, true)).resolves.toBeDefined();
+  await expect(backup.open(platform, null, true)).resolves.toBeDefined();
 });
 
 it.each([

@@ -67,15 +67,3 @@ describe('the dates of archived entries', () => {
     expect(await calendar.date(entries.slice(10), 3)).toEqual({ leadMs: 3, count: 1 });
   });
 });
-
-it("an older leader's estimate dates its entries and its checkpoint, up to the first record of a calendar offset", async () => {
-  const offsetRecord = Uint8Array.of(2, 0, 1, 60, 0);
-  const entries = [...entryAt(1, 20), ...entryAt(2, 99), ...entryAt(3, 100, EntryKind.empty, offsetRecord)];
-  const log = { read: async (first: number) => entries.slice(first - 1) } as unknown as CommittedLog;
-  const current = () => ({ index: 3, time: 100, leadMs: 60, epochs: [], origin: null });
-  const calendar = new ArchiveCalendar(log, { current });
-  expect(await calendar.date(entries.slice(1), 0)).toEqual({ leadMs: 0, count: 1 });
-  expect(await calendar.date(entries.slice(1), 61)).toEqual({ leadMs: 61, count: 1 });
-  const leads = entries.map(({ index, stamp }) => calendar.leadAt({ index, time: stamp }));
-  expect(await Promise.all(leads)).toEqual([0, 61, 60]);
-});

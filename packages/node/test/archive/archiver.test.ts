@@ -62,7 +62,6 @@ class Harness {
   readonly writer = {
     minCheckpointIndex: 0,
     isReady: true,
-    mayForgetOld: false,
     prepare: async () => {},
     uploadCheckpoint: (upload: Upload) => this.#upload(upload) as never,
   };
@@ -253,15 +252,6 @@ describe('the archiver of a leader', () => {
 });
 
 describe('the writer of a leader', () => {
-  it('advises the deletion of layout 1 once that has expired', async () => {
-    const harness = await afterFirstBackup();
-    expect(harness.archiver.status).toMatchObject({ layout: 2, advice: null });
-    harness.writer.mayForgetOld = true;
-    expect(harness.archiver.status.advice).toMatch(
-      /smalti forget .s3:\/\/b\?endpoint=e&region=r. --cluster c --old-layout/,
-    );
-  });
-
   it('starts the upload of the log as soon as it is ready, ahead of the checkpoint', async () => {
     const harness = new Harness(await ArchiveMemory.open(''));
     harness.writer.isReady = false;
@@ -308,12 +298,12 @@ describe('the writer of a leader', () => {
     expect(harness).toMatchObject({ uploaded: [1], warnings: [] });
   });
 
-  it('raises the alert at once if it refuses the location, uploads nothing, and recovers', async () => {
+  it('raises the alert at once if it cannot list the archive, uploads nothing, and recovers', async () => {
     const harness = new Harness(await ArchiveMemory.open(''));
     harness.writer.isReady = false;
-    harness.writer.prepare = () => Promise.reject(new Error('has backups in layout 1'));
+    harness.writer.prepare = () => Promise.reject(new Error('access denied'));
     await harness.sim.runFor(1);
-    expect(harness.archiver.status).toMatchObject({ error: 'has backups in layout 1', layout: null });
+    expect(harness.archiver.status).toMatchObject({ error: 'access denied', layout: null });
     await harness.sim.runFor(HOUR_MS);
     expect([harness.checkpoints, harness.uploaded]).toEqual([0, []]);
     harness.writer.prepare = async () => {

@@ -101,14 +101,7 @@ describe('smalti status on the backups', () => {
     [{}, ["no backup is known yet in s3://b/p; the leader's first attempt has not finished"]],
     [{ error: 'timed out' }, ['backups to s3://b/p FAIL, and no good backup is known: timed out']],
     [FAILING, FAILURE_LINES],
-    [
-      { ageMs: 0, history: '0a1b2c3d', waitsFor: null, advice: 'run smalti forget' },
-      [expect.stringContaining('work'), 'backup history: 0a1b2c3d', 'backup advice: run smalti forget'],
-    ],
-    [
-      { ageMs: 0, history: null, waitsFor: 'n3 is old' },
-      [expect.stringContaining('work'), 'backups still use layout 1: n3 is old'],
-    ],
+    [{ ageMs: 0, history: '0a1b2c3d' }, [expect.stringContaining('work'), 'backup history: 0a1b2c3d']],
   ])('describes %j on the leader, and on a follower without an archive', async (status, expected) => {
     service.archive = { status: archiveStatus(status) };
     expect(await lines()).toEqual(expected);

@@ -1,6 +1,6 @@
 /** Runs the real archiver of each node on a model of Raft, which is fast enough for a week of backups. */
-import { ArchiveClient, type ArchivedCheckpoint, type LogPoint as Point } from '@smalti/backup';
-import { ArchiveWriter, type CheckpointUploader, type LogSource, type Upload } from '@smalti/backup/internal';
+import { ArchiveClient, type ArchivedCheckpoint } from '@smalti/backup';
+import { ArchiveWriter } from '@smalti/backup/internal';
 import {
   type ChunkName,
   type CommittedLog,
@@ -30,24 +30,14 @@ const ARCHIVE_EVERY_MS = 5_000;
  */
 const OPTIONS = { packBytes: 2_048, maxGapMs: ARCHIVE_EVERY_MS * CALENDAR_SPEEDUP + 3_600_000 };
 /** The default wait of a new leader would last four of the model's days. */
-const WRITER_OPTIONS = { isRequested: false, deleteAfterMs: 2_000 };
+const WRITER_OPTIONS = { deleteAfterMs: 2_000 };
 const POLL_MS = 200;
 const FOREVER_MS = 1e12;
-
-export type Layout = 1 | 2;
-
-/** The classes of `@smalti/backup` 0.8.0 that write layout 1. */
-export interface OldUploaders {
-  readonly ArchiveUploader: new (client: ArchiveClient, options: object) => CheckpointUploader;
-  readonly LogUploader: new (client: ArchiveClient, source: LogSource) => ArchiveWriter['log'];
-}
 
 /** The surroundings that a cluster shares with its copy. */
 export interface Environment {
   readonly sim: Simulation;
   readonly archive: MemoryArchive;
-  /** The nodes write layout 1 with these classes, and layout 2 without them. */
-  readonly oldUploaders: OldUploaders | undefined;
   note(source: string, text: string): void;
   /** Called after a node of `log` has written or deleted an object. */
   changed(log: ModelLog, key: string): void;
@@ -74,14 +64,10 @@ export class ModelCluster {
     this.keptEntries = this.random.pick([0, 0, 40, 400]);
   }
 
-  /** @param original the cluster whose data directories are copied. */
-  static async create(site: Environment, log: ModelLog, original?: ModelCluster): Promise<ModelCluster> {
+  static async create(site: Environment, log: ModelLog): Promise<ModelCluster> {
     const cluster = new ModelCluster(site, log);
-    for (let i = 0; i < 3; i++) {
-      const node = new ModelNode(cluster, `${log.name} ${i + 1}`, await ArchiveMemory.open(''));
-      node.remembered.push(...(original?.nodes[i]?.remembered ?? []));
-      cluster.nodes.push(node);
-    }
+    for (let i = 0; i < 3; i++)
+      cluster.nodes.push(new ModelNode(cluster, `${log.name} ${i + 1}`, await ArchiveMemory.open('')));
     return cluster;
   }
 
@@ -96,8 +82,6 @@ export class ModelCluster {
 export class ModelNode {
   readonly name: string;
   readonly memory: ArchiveMemory;
-  /** The node's elections and uploads, by which the uploader of layout 1 recognizes its own history. */
-  readonly remembered: Point[] = [];
   /** The error of this node's clock, in addition to that of all voters. */
   clockErrorMs = 0;
   readonly #cluster: ModelCluster;
@@ -149,15 +133,11 @@ export class ModelNode {
     Object.defineProperty(connection, 'faults', { get: () => cluster.archiveFaults });
     const client = new ArchiveClient(connection, platform);
     const ancestry = this.#createFakeAncestry();
-    const group = this.#createFakeGroup();
     const archiver = new Archiver({
-      group,
+      group: this.#createFakeGroup(),
       checkpoints: this.#createFakeCheckpoints(),
       client,
-      createWriter:
-        site.oldUploaders === undefined
-          ? createWriters(site, client, ancestry, warn)
-          : createOldWriters(site, site.oldUploaders, client, group, this.remembered, warn),
+      createWriter: createWriters(site, client, ancestry, warn),
       memory: this.memory,
       ancestry,
       everyMs: ARCHIVE_EVERY_MS,
@@ -263,10 +243,6 @@ export class ModelNode {
         leader: this.#stateAtIsolation === null ? (cluster.leader?.name ?? null) : null,
         applied: { index: this.#commitIndex },
       }),
-      readBarrier: async () => {
-        await this.#sleep(cluster.random.between(1, 50));
-        if (this.#stateAtIsolation !== null) throw new Error('there is no quorum');
-      },
     };
     return group as never;
   }
@@ -348,41 +324,5 @@ function createWriters(
     };
     previous = writer;
     return writer;
-  };
-}
-
-/** Drives the uploaders of layout 1 as the nodes of their release did. */
-function createOldWriters(
-  site: Environment,
-  { ArchiveUploader, LogUploader }: OldUploaders,
-  client: ArchiveClient,
-  group: ArchiverDeps['group'],
-  remembered: Point[],
-  warn: (message: string) => void,
-): ArchiverDeps['createWriter'] {
-  const checkpoints = new ArchiveUploader(client, { ...OPTIONS, warn });
-  const readBarrier = async (): Promise<unknown> => await group.readBarrier?.();
-  const rememberElection = async (log: CommittedLog): Promise<void> => {
-    await readBarrier();
-    for (const { index, stamp } of (await log.read(log.commit, 1)).slice(0, 1))
-      remembered.push({ index, time: stamp });
-  };
-  return (source) => {
-    rememberElection(source.log).catch(() => {});
-    return {
-      checkpoints,
-      log: new LogUploader(client, source),
-      isReady: true,
-      mayForgetOld: false,
-      minCheckpointIndex: 0,
-      prepare: async () => {},
-      async uploadCheckpoint(upload) {
-        const evidence = { log: source.log, remembered, readBarrier };
-        const checkpoint = await checkpoints.upload({ ...upload, evidence } as Upload);
-        remembered.push({ index: checkpoint.index, time: checkpoint.time });
-        site.acknowledged(checkpoint);
-        return checkpoint;
-      },
-    };
   };
 }

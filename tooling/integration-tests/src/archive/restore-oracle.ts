@@ -18,14 +18,13 @@ import { decodeSkip, nameOfEntry, sameEntry } from '@smalti/raft/internal';
 import { checkTime } from '@smalti/simulation/restore-times';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
-import type { Layout } from './model-cluster.ts';
 import { CLUSTER, DAY_MS, type LogPoint, type ModelLog, trueTimeOf } from './model-log.ts';
 
 const NEW_CLUSTER = toClusterId('d4'.repeat(16));
 const RETENTION_DAYS = 7;
 /** Each audit restores the ends of every range, and this many random indexes and times in it. */
 const SAMPLES_PER_RANGE = 2;
-/** In layout 2, it also asks for this many times of offered entries, and as many of all entries. */
+/** It also asks for this many times of offered entries, and as many of all entries. */
 const SAMPLED_TIMES = 4;
 const { signal } = new AbortController();
 
@@ -49,13 +48,11 @@ export class RestoreOracle {
     restores: 0,
     histories: 0,
     writers: 0,
-    restorableWriters: 0,
     deletedSegments: 0,
     deletedManifests: 0,
   };
   /** The points that the last audit found on offer. */
   restorablePoints: ReadonlySet<LogPoint> = new Set();
-  readonly #layout: Layout;
   readonly #sim: Simulation;
   readonly #random: SimRandom;
   readonly #archive: MemoryArchive;
@@ -68,19 +65,10 @@ export class RestoreOracle {
   readonly #guaranteedPoints = new Map<LogPoint, { readonly until: number; readonly reason: string }>();
   /** The log that has written each segment and manifest that belongs to no other log. */
   readonly #logByObject = new Map<string, ModelLog>();
-  /** The highest index up to which each log has deleted a segment of its own. */
-  readonly #sweptTo = new Map<ModelLog, number>();
   /** The logs that have archived a state that no other log has. */
   readonly #divergedLogs = new Set<ModelLog>();
   /**
-   * The logs that have archived a checkpoint of their own, or their first own entry. A restore of any state
-   * after the fork needs one of the two.
-   */
-  readonly #restorableLogs = new Set<ModelLog>();
-  /** The logs that have named a state of their own in a history record. */
-  readonly #recordedLogs = new Set<ModelLog>();
-  /**
-   * The log that has deleted each root's manifest while no other log had archived or recorded a state of its
+   * The log that has deleted each root's manifest while no other log had archived a state of its
    * own. The archive then showed one history, so only the days of that log count for this checkpoint.
    */
   readonly #soleDeleterByRoot = new Map<string, ModelLog>();
@@ -91,8 +79,7 @@ export class RestoreOracle {
   /** The lowest index of any manifest that was written. */
   #firstIndex = Number.POSITIVE_INFINITY;
 
-  constructor(sim: Simulation, archive: MemoryArchive, layout: Layout) {
-    this.#layout = layout;
+  constructor(sim: Simulation, archive: MemoryArchive) {
     this.#sim = sim;
     this.#random = sim.random.fork('oracle');
     this.#archive = archive;
@@ -110,42 +97,24 @@ export class RestoreOracle {
       for (const id of this.#verifiedRoots.keys())
         if (id.startsWith(generation)) this.#verifiedRoots.delete(id);
     }
-    const [, recorded] = /histories-1\/(\d+)/.exec(key) ?? [];
-    if (
-      recorded !== undefined &&
-      this.#archive.objects.has(key) &&
-      this.#divergesAt(writer, Number(recorded))
-    )
-      this.#recordedLogs.add(writer);
-    const [, first, last, index = last, root] =
-      /segments(?:-1)?\/(\d+)-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
+    const [, last, index = last, root] =
+      /segments\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
     if (index === undefined) return;
     if (this.#archive.objects.has(key)) {
       this.#logByObject.set(key, writer);
-      if (this.#divergesAt(writer, Number(index))) {
+      if (this.#divergesAt(writer, Number(index)))
         this.counts.writers = this.#divergedLogs.add(writer).size;
-        if (root !== undefined || !this.#divergesAt(writer, Number(first) - 1))
-          this.counts.restorableWriters = this.#restorableLogs.add(writer).size;
-      }
       if (root === undefined) return;
       this.#manifestWrittenAt.set(root, trueTimeOf(this.#sim));
       this.#firstIndex = Math.min(this.#firstIndex, Number(index));
       return;
     }
     this.counts[root === undefined ? 'deletedSegments' : 'deletedManifests'] += 1;
-    const isAlone = [...this.#divergedLogs, ...this.#recordedLogs].every((log) => log === writer);
+    const isAlone = [...this.#divergedLogs].every((log) => log === writer);
     if (root !== undefined && isAlone && this.#divergedLogs.has(writer))
       this.#soleDeleterByRoot.set(root, writer);
     const owner = this.#logByObject.get(key) ?? writer;
-    // A sweep deletes in any order. In layout 1, what it leaves for a moment belongs to no history any more.
-    const sweptTo = this.#sweptTo.get(owner) ?? 0;
-    if (root === undefined && owner === writer) this.#sweptTo.set(owner, Math.max(sweptTo, Number(index)));
-    const isExpired =
-      this.#layout === 1 &&
-      root === undefined &&
-      Number(index) < sweptTo &&
-      !this.#isAroundDrop(owner, Number(index));
-    if (!isExpired && owner.at(Number(index)) !== writer.at(Number(index)))
+    if (owner.at(Number(index)) !== writer.at(Number(index)))
       this.problems.add(`another history is deleted: ${writer.name} has deleted ${key}`);
   }
 
@@ -157,27 +126,13 @@ export class RestoreOracle {
   /** Returns true if the archive has a segment of this log that ends with its last entry. */
   hasLastSegment(log: ModelLog): boolean {
     return [...this.#archive.objects.keys()].some((key) => {
-      const [, last] = /segments(?:-1)?\/\d+-(\d+)/.exec(key) ?? [];
+      const [, last] = /segments\/\d+-(\d+)/.exec(key) ?? [];
       return Number(last) === log.points.length && this.#logByObject.get(key) === log;
     });
   }
 
   #divergesAt(log: ModelLog, index: number): boolean {
     return this.logs.some((other) => other.at(index) !== log.at(index));
-  }
-
-  /**
-   * Returns true if no checkpoint lies between an index and a promised state before a drop in size. A sweep
-   * passes over such segments.
-   */
-  #isAroundDrop(log: ModelLog, index: number): boolean {
-    return [...this.beforeDrops].some((point) => {
-      const at = point.entry.index;
-      if (log.at(at) !== point || (this.#guaranteedPoints.get(point)?.until ?? 0) <= trueTimeOf(this.#sim))
-        return false;
-      const between = log.points.slice(Math.min(at, index - 1), Math.max(at, index - 1));
-      return between.every(({ checkpoint }) => !checkpoint);
-    });
   }
 
   /**
@@ -196,7 +151,7 @@ export class RestoreOracle {
       for (const { to } of offer.ranges) await this.#restoreAndCheck(offer, { index: to.index });
       for (const range of offer.ranges) await this.#checkRange(offer, range, isComplete);
       await checkGaps(offer);
-      if (this.#layout === 2) await this.#checkTimes(offer, isComplete);
+      await this.#checkTimes(offer, isComplete);
       for (const point of pointsIn(offer.ranges, offer.logs[0] as ModelLog)) offered.add(point);
       for (const { root } of whole) kept.add(root);
       this.#recordGuarantees(offer);
@@ -220,12 +175,8 @@ export class RestoreOracle {
     const samples = Array.from({ length: points.length > 1 ? SAMPLES_PER_RANGE : 0 }, () =>
       this.#random.pick(points),
     );
-    for (const { entry, calendarTime } of isComplete ? points : [points[0] as LogPoint, ...samples]) {
+    for (const { entry } of isComplete ? points : [points[0] as LogPoint, ...samples])
       await this.#restoreAndCheck(offer, { index: entry.index });
-      const time = calendarTime + this.#random.pick([-1, 0, 1_000]);
-      if (this.#layout === 1 && time >= from.time && time <= to.time)
-        await this.#checkInferredTime(offer, time);
-    }
   }
 
   /** Asks for times of the whole true log, including its gaps and the part that retention has deleted. */
@@ -236,45 +187,6 @@ export class RestoreOracle {
     const sample = (points: readonly LogPoint[]) => random.shuffle(points).slice(0, SAMPLED_TIMES);
     for (const { calendarTime, trueTime } of isComplete ? log.points : [offered, log.points].flatMap(sample))
       await checkTime(dated, logs, random.pick([calendarTime, trueTime]) + random.pick([-1, 0, 1_000]));
-  }
-
-  /**
-   * Layout 1 infers the steps of the clock from the entries that it has, so a gap can hide them. A time may
-   * be refused only if a wrong clock was involved. Where the clock was right, the time must select that
-   * point.
-   */
-  async #checkInferredTime(offer: ListedHistory, time: number): Promise<void> {
-    const { points } = offer.logs[0] as ModelLog;
-    const passes = points.filter(({ entry, calendarTime }, at) => {
-      const next = points[at + 1];
-      const ranOn = calendarTime + (next?.entry.stamp ?? Infinity) - entry.stamp;
-      return calendarTime <= time && time < Math.max(ranOn, next?.calendarTime ?? 0);
-    });
-    const right = passes.find(
-      ({ entry, calendarTime, trueTime }) =>
-        calendarTime === trueTime && time < (points[entry.index]?.trueTime ?? Infinity),
-    );
-    const isPlain = passes.length === 1 && right !== undefined && right.entry.stamp === right.trueTime;
-    const point = await offer.history.find({ time }, signal, offer.whole).catch((error) => {
-      if (error.details?.points === undefined) throw error;
-      return null;
-    });
-    if (point === null && (!isPlain || mayRepeatInGap(offer, this.logs, time))) return;
-    const index = await this.#restoreAndCheck(offer, { time });
-    const found = points[index - 1] as LogPoint;
-    // The archive may end before further entries with the same stamp.
-    const isEnd = found.calendarTime === time && offer.ranges.some(({ to }) => to.index === index);
-    // If the archive ends before the clock was set back, nothing in it shows that the time comes again.
-    const { end } = offer.history;
-    const isRightKnown =
-      right !== undefined &&
-      (right.entry.index <= end.index || end.time < time) &&
-      (found === right || !(await isHiddenInGap(offer, right, time)));
-    const expected = !isRightKnown || point?.skipped.length ? passes : [right];
-    if (!expected.includes(found) && !isEnd)
-      throw new Error(
-        `a time restores the wrong state: index ${index} instead of ${expected.map(({ entry }) => entry.index)}`,
-      );
   }
 
   /** Restores as `smalti restore` does, compares the result with the logs, and returns its index. */
@@ -381,60 +293,6 @@ async function checkGaps({ history, whole, ranges }: ListedHistory): Promise<voi
     if (!isOffered && (await history.find({ index }, signal, whole)) !== null)
       throw new Error(`a restore crosses a gap: index ${index}`);
   }
-}
-
-/**
- * Returns true if the clock was set back in a later gap, so far that the archive cannot rule out a second
- * pass of `time`. After the last range, that may be the clock of any log, because a path without a checkpoint
- * can fit every history.
- */
-function mayRepeatInGap(
-  { history, logs, ranges }: ListedHistory,
-  allLogs: readonly ModelLog[],
-  time: number,
-): boolean {
-  const own = logs[0] as ModelLog;
-  return ranges.some(({ to }, i) => {
-    const next = ranges[i + 1]?.from;
-    const gap = (next ? [own] : allLogs).flatMap(({ points }) =>
-      points.slice(to.index, (next ?? history.end).index),
-    );
-    const leadMs = calendarOffsetOf(own.at(to.index) as LogPoint);
-    return (
-      time <= to.time &&
-      gap.map(calendarOffsetOf).some((each) => each > leadMs && to.time - (each - leadMs) <= time)
-    );
-  });
-}
-
-/**
- * Returns true if the point lies in a gap of the archived log in which steps of the clock cancel each other:
- * its calendar offset is below or above those of both ends, and neither of those leads puts `time` into the
- * gap. Nothing then shows that the clock was right in between.
- */
-async function isHiddenInGap(
-  { history, logs }: ListedHistory,
-  point: LogPoint,
-  time: number,
-): Promise<boolean> {
-  const archived = new Set(history.checkpoints.map(({ index }) => index));
-  const batches = history.log(signal, (error) => {
-    throw error;
-  });
-  for await (const { entries } of batches) for (const { index } of entries) archived.add(index);
-  const dated = (logs[0] as ModelLog).points.filter(({ entry }) => archived.has(entry.index));
-  const after = dated.findIndex(({ entry }) => entry.index >= point.entry.index);
-  const [start, end] = [dated[after - 1], dated[after]];
-  if (!start || !end || end === point) return false;
-  const leads = [start, end].map(calendarOffsetOf);
-  return (
-    leads.every((leadMs) => leadMs > calendarOffsetOf(point) && time >= end.entry.stamp - leadMs) ||
-    leads.every((leadMs) => leadMs < calendarOffsetOf(point) && time < start.entry.stamp - leadMs)
-  );
-}
-
-function calendarOffsetOf({ entry, calendarTime }: LogPoint): number {
-  return entry.stamp - calendarTime;
 }
 
 /** Checks that a restored log ends with nothing but skips, and skips every command whose skip is on offer. */

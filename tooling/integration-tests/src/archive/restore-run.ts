@@ -5,7 +5,7 @@
  */
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
-import { type Environment, ModelCluster, type ModelNode, type OldUploaders } from './model-cluster.ts';
+import { type Environment, ModelCluster, type ModelNode } from './model-cluster.ts';
 import { CALENDAR_SPEEDUP, DAY_MS, type LogPoint, ModelLog, trueTimeOf } from './model-log.ts';
 import { RestoreOracle } from './restore-oracle.ts';
 
@@ -165,21 +165,16 @@ function isLastEntryArchived(
   return isGapOpen && isRecent && oracle.hasLastSegment(log);
 }
 
-export type { OldUploaders };
-
-/** @param oldUploaders write layout 1 in place of today's writer. */
-export async function runRestores(seed: number, oldUploaders?: OldUploaders): Promise<RestoreRun> {
-  const layout = oldUploaders === undefined ? 2 : 1;
+export async function runRestores(seed: number): Promise<RestoreRun> {
   // Archive listings and tree walks are long promise chains.
   const sim = new Simulation({ seed, microtaskTurns: 256 });
   const random = sim.random.fork('plan');
   const archive = new MemoryArchive({ clock: { wallNow: () => trueTimeOf(sim) } });
-  const oracle = new RestoreOracle(sim, archive, layout);
+  const oracle = new RestoreOracle(sim, archive);
   const timeline: string[] = [];
   const site: Environment = {
     sim,
     archive,
-    oldUploaders,
     note: (source, text) => timeline.push(`${(sim.now / 1_000).toFixed(3).padStart(8)} s  ${source} ${text}`),
     changed: (log, key) => oracle.changed(log, key),
     acknowledged: (checkpoint) => oracle.acknowledged(checkpoint),
@@ -189,7 +184,7 @@ export async function runRestores(seed: number, oldUploaders?: OldUploaders): Pr
     const log = new ModelLog(sim, name, original?.log);
     site.note(name, `begins after index ${log.points.length}`);
     oracle.logs.push(log);
-    const operation = new ClusterWorkload(await ModelCluster.create(site, log, original));
+    const operation = new ClusterWorkload(await ModelCluster.create(site, log));
     operations.push(operation);
     return operation;
   };
@@ -218,7 +213,7 @@ export async function runRestores(seed: number, oldUploaders?: OldUploaders): Pr
     await sleepDays(1);
     // Retention cannot protect an original that is stopped or cut off before it has archived a state of its
     // own.
-    while (layout === 2 && !oracle.hasDiverged(original.cluster.log)) await sleepDays(0.2);
+    while (!oracle.hasDiverged(original.cluster.log)) await sleepDays(0.2);
     const isRollback = random.chance(0.3);
     if (isRollback) destroy(original);
     copy.start();

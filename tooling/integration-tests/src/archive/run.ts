@@ -18,7 +18,6 @@ const RUN_MS = CHECKPOINTS.length * CHECKPOINT_EVERY_MS;
 const OPTIONS = {
   retention: { generations: 1, days: 0 },
   packBytes: 2_048,
-  isRequested: true,
   deleteAfterMs: 0,
 };
 const { signal: NEVER_ABORTED } = new AbortController();

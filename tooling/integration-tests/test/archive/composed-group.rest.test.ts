@@ -145,10 +145,7 @@ it("an empty group founds no cluster beside backups, unless that is confirmed an
   expect(alone.checkBootstrap).toHaveBeenCalledOnce();
 });
 
-it('join refuses a location with layout 1, and a value that is no backup', async () => {
-  mkdirSync(join(archive, 'v1', 'a1'.repeat(16)), { recursive: true });
-  writeFileSync(join(archive, 'v1', 'a1'.repeat(16), 'object'), '');
-  await expect(start('old', 'n1')).rejects.toThrow('has backups in layout 1');
+it('join refuses a value that is no backup', async () => {
   await expect(start('old', 'n2', { backup: archive })).rejects.toThrow('the result of archiveBackup');
 });
 

@@ -9,7 +9,6 @@ import type { Collections, Smalti, SmaltiClient } from 'smalti';
 import { TestClient, TestNode, type TestNodeConfig } from 'smalti/internal';
 import { App, formatError } from './app.ts';
 import { FaultyArchive } from './archive/faulty-archive.ts';
-import { backUpInOldLayout } from './archive/old-release.ts';
 import { TrueLog } from './archive/true-log.ts';
 import { CalmTracker } from './calm.ts';
 import { createProbe } from './client-probe.ts';
@@ -92,8 +91,6 @@ export class Cluster {
   upgradeEndedAt = Number.POSITIVE_INFINITY;
   /** The probability of each kind of fault in a request to the archive. */
   archiveFaults = 0.01;
-  /** True if the nodes that start from now on stand in for a release that writes layout 1. */
-  writesOldLayout = false;
   /** The largest error that a fault has given to any wall clock. */
   maxClockErrorMs = 0;
   /** When the memory of a node was last full; infinite while it is. */
@@ -219,9 +216,7 @@ export class Cluster {
     const connection =
       this.trueLog === null ? new FaultyArchive(sim, archive, () => {}) : archiveOracle.connect(this.trueLog);
     Object.defineProperty(connection, 'faults', { get: () => this.archiveFaults });
-    const { credential, firstVersion } = this.shape;
-    const isOld = this.writesOldLayout;
-    const hasArchive = this.shape.hasArchive && !isOld;
+    const { credential, firstVersion, hasArchive } = this.shape;
     const machine = () =>
       Object.assign(
         new ObservedMachine(this.#createObserver()),
@@ -236,7 +231,6 @@ export class Cluster {
     };
     host.config = { ...host.config, options, settings };
     await host.start();
-    if (isOld) await backUpInOldLayout(this.world, host, connection, ARCHIVE_EVERY_MS);
     host.host.onCrash(() => {
       // The process of a crashed node sends no more requests to the archive.
       connection.pausedUntil = FOREVER_MS;

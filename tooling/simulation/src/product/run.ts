@@ -9,7 +9,7 @@ import {
   restore,
   verifyBackups,
   waitForBackup,
-  waitForNewLayout,
+  waitForFirstBackup,
 } from './archive/backups.ts';
 import { runCopy } from './archive/copied-directories.ts';
 import { runArchivePlan } from './archive/seeds.ts';
@@ -101,7 +101,7 @@ async function runCluster(cluster: Cluster): Promise<void> {
   await waitForAllMembers(cluster);
   if (cluster.deployment !== null) await setUpService(cluster, cluster.deployment);
   // The archive seeds inject faults into the switch, so these seeds wait for it.
-  if (shape.hasArchive) await waitForNewLayout(world);
+  if (shape.hasArchive) await waitForFirstBackup(world);
   if (shape.hasGreedyHolder) await withstandGreedyHolder(cluster);
   for (let i = 1; i <= shape.clients; i++) await cluster.start(cluster.addClient(`${cluster.prefix}c${i}`));
 

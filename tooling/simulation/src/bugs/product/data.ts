@@ -1,5 +1,5 @@
 import { type Bug, bugsFor } from '../bug.ts';
-import { archiveSeed, CLIENTS, drawnArchiveSeed, forced, SLOW_COMMAND_SHAPE } from './forced-plan.ts';
+import { archiveSeed, CLIENTS, forced, SLOW_COMMAND_SHAPE } from './forced-plan.ts';
 
 const ITERATOR_FILE = 'packages/core-internal/src/calls/closable-iterator.ts';
 const TURN_FILE = 'packages/collections/src/locks/contention-turn.ts';
@@ -130,28 +130,6 @@ export const DATA_BUGS: readonly Bug[] = [
       file: 'packages/backup/src/ancestry/epoch-keeper.ts',
       find: "await this.group.propose('appendEntry', signal);",
       replace: ';',
-    },
-  }),
-  ...bugsFor(archiveSeed('before the upgrade'), /the copy switches the location without a request/, {
-    'copy-switches-location': {
-      what: 'An upgraded copy that has started during an outage switches a location with layout 1',
-      seed: 3,
-      marks: { 'location-is-refused': 'null' },
-    },
-  }),
-  ...bugsFor(drawnArchiveSeed, /reports an unfinished upload, although the log ends/, {
-    'handover-hides-fork': {
-      what: "A copy begins its log in layout 1 after the original's end, so a reader joins the two",
-      seed: 734118218,
-      file: 'packages/backup/src/legacy/log-uploader.ts',
-      find: '?? usable[0];',
-      replace: '?? usable.at(-1);',
-    },
-  }),
-  ...bugsFor(archiveSeed('older release'), /a restore silently gives index .* has (log|v1)\//, {
-    'late-objects-ignored': {
-      what: 'A restore gives the state from before a rollback of the release',
-      marks: { 'late-objects': '[]' },
     },
   }),
   ...bugsFor(archiveSeed('beside'), /a restore of history .* silently gives .* lost only .*epochs/, {

@@ -42,12 +42,6 @@ export function forced(
   };
 }
 
-/** Runs the seed `archive-N`, for a bug that needs a rare coincidence. */
-export async function drawnArchiveSeed(number: number): Promise<string[]> {
-  await import('../../limits/load.ts');
-  return await findProblems((await import('../../product/archive/seeds.ts')).drawArchivePlan(number));
-}
-
 async function findProblems(plan: Plan): Promise<string[]> {
   const { violation } = await (await import('../../product/run.ts')).runPlan(plan);
   return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
@@ -63,6 +57,6 @@ export function archiveSeed(fork: ArchivePlan['fork'], service?: Shape['service'
     [],
     [],
     { ...shape, ...(service && { service }) },
-    { restores: true, archive: { hasHandover: false, fork } },
+    { restores: true, archive: { fork } },
   );
 }

@@ -21,14 +21,10 @@ import type { TrueLog } from './true-log.ts';
 /** A node retries a failed backup after a minute at most, and a request can hang for another. */
 export const MAX_BACKUP_MS = 2 * MAX_RECOVERY_MS;
 
-/** Waits until the archive has a checkpoint in layout 2, and the old log has ended if there is one. */
-export async function waitForNewLayout(world: World): Promise<void> {
-  const has = (pattern: RegExp) => [...world.archive.objects.keys()].some((key) => pattern.test(key));
-  await world.eventually('backups-restore', MAX_BACKUP_MS, () => {
-    if (!has(/^v2\/.*\/manifests\//)) return 'the archive has no checkpoint in layout 2';
-    return has(/^log\//) && !has(/\/ends\//) ? 'the old log has not ended' : null;
-  });
-  if (has(/\/ends\//)) world.count('handover');
+export async function waitForFirstBackup(world: World): Promise<void> {
+  await world.eventually('backups-restore', MAX_BACKUP_MS, () =>
+    world.archive.objects.keys().some((key) => key.includes('/manifests/')) ? null : 'the archive has no checkpoint',
+  );
 }
 
 /** Waits until the archive has the cluster's entry at `index`. */

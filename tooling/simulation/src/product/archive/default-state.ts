@@ -11,7 +11,7 @@ import type { World } from '../world.ts';
 import { isSameEntry, type TrueLog, type TruePoint } from './true-log.ts';
 
 const { signal } = new AbortController();
-const STATE_KEY_PATTERN = /\/segments(?:-1)?\/\d+-(\d+)-|\/manifests\/(\d+)-/;
+const STATE_KEY_PATTERN = /\/segments\/\d+-(\d+)-|\/manifests\/(\d+)-/;
 const EPOCH_KEY_PATTERN = /\/epochs\/\w+-\w+-(\d+)-/;
 const LOSABLE_KEY_PATTERN = /^v2\/.*\/(epochs|segments|manifests)\//;
 
@@ -19,7 +19,7 @@ export class DefaultStateOracle {
   readonly #world: World;
   readonly #random: SimRandom;
   readonly #createClient: (archive: MemoryArchive) => ArchiveClient;
-  /** The last state of each segment and manifest, in both layouts, and the log that has sent it. */
+  /** The last state of each segment and manifest, and the log that has sent it. */
   readonly #states = new Map<string, { readonly point: TruePoint; readonly log: TrueLog }>();
   /** The first entry of each epoch, by the epoch's key. */
   readonly #epochStarts = new Map<string, TruePoint>();
@@ -60,7 +60,7 @@ export class DefaultStateOracle {
     );
     for (const history of histories) {
       const point = (await history.find(null, signal)) as RestorePoint;
-      const { index, checkpoint } = point;
+      const { index } = point;
       const causes = newerStatesOf(history, index).map(({ cause }) => cause);
       for (const cause of causes) this.#world.count(`newer state that is ${cause}`);
       // The operator must name one of several histories, and a name silences the others.
@@ -69,7 +69,7 @@ export class DefaultStateOracle {
         new Error(
           `a restore${isNamed ? ` of history ${history.name}` : ''} ${text}${lost === null ? '' : ` and has lost only ${lost}`}`,
         );
-      const logs = await this.findLogs(point);
+      const logs = await this.#findLogs(point);
       const [own] = logs;
       if (own === undefined) throw violation(`gives a state at index ${index} that no cluster has had`);
 
@@ -79,12 +79,11 @@ export class DefaultStateOracle {
       if (isUnfinished && logs.every(({ points }) => points.length === index))
         throw violation(`reports an unfinished upload, although the log ends at index ${index}`);
 
-      // If several logs have the selected state, their later objects may belong to other histories. Layout 1
-      // can split one log into several histories, and is a separate one until a bridge joins the layouts.
-      const isComparable = !isNamed || (logs.length === 1 && checkpoint.epoch !== undefined);
+      // If several logs have the selected state, their later objects may belong to other histories.
+      const isComparable = !isNamed || logs.length === 1;
       if (isComparable && !hasLoss && !isUnfinished) {
         const selected = own.points[index - 1] as TruePoint;
-        const rivals = stored.filter(({ key, log }) => !isNamed || (log === own && key.startsWith('v2/')));
+        const rivals = stored.filter(({ log }) => !isNamed || log === own);
         if (isNamed && this.#logs.size > 1) this.#world.count('named history after a fork');
         const newer = rivals.find(({ point, log }) => isNewer(point, log, selected));
         if (newer !== undefined)
@@ -95,8 +94,7 @@ export class DefaultStateOracle {
       if (start === undefined || start.entry.index <= index || !logs.every((log) => log.contains(start)))
         continue;
       const behind = stored.find(
-        ({ key, point, log }) =>
-          key.startsWith('v2/') && log.contains(start) && point.entry.index >= start.entry.index,
+        ({ point, log }) => log.contains(start) && point.entry.index >= start.entry.index,
       );
       if (behind !== undefined && !causes.includes('lost-epoch'))
         throw violation(`reports no lost epoch after index ${index}, although the archive has ${behind.key}`);
@@ -104,7 +102,7 @@ export class DefaultStateOracle {
   }
 
   /** Returns the logs that have the checkpoint and all entries of a restore. */
-  async findLogs(point: RestorePoint): Promise<TrueLog[]> {
+  async #findLogs(point: RestorePoint): Promise<TrueLog[]> {
     const { index, root } = point.checkpoint;
     let logs = [...this.#logs].filter(({ points }) => points[index - 1]?.root === root);
     for await (const entries of point.entries(signal))

@@ -12,7 +12,6 @@ import {
 import type { ClusterId } from '@smalti/core';
 import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
 import type { SimRandom } from '@smalti/simulator';
-import { MemoryArchive } from '@smalti/storage-memory';
 import type { World } from '../world.ts';
 import { DefaultStateOracle } from './default-state.ts';
 import { FaultyArchive } from './faulty-archive.ts';
@@ -20,7 +19,7 @@ import { checkTime, type DatedHistory } from './restore-times.ts';
 import { isSameEntry, type TrueLog, type TruePoint } from './true-log.ts';
 
 export const { signal: NEVER_ABORTED } = new AbortController();
-const CLUSTER_KEY_PATTERN = /^(v1|log|v2)\/([0-9a-f]{32})\//;
+const CLUSTER_KEY_PATTERN = /^v2\/([0-9a-f]{32})\//;
 const SEGMENT_KEY_PATTERN = /^v2\/\w+\/segments\/(\d+)-(\d+)-/;
 const MANIFEST_KEY_PATTERN = /^v2\/.*\/manifests\/(\d+)-/;
 const GENERATION_KEY_PATTERN = /^(.*\/)([^/]+)\/(packs|indexes|manifests)\//;
@@ -29,7 +28,7 @@ const SAMPLE_COUNT = 24;
 /** Two entries whose dates are this far apart, or in reverse order, get samples of their own. */
 const MIN_SAMPLED_STEP_MS = 4_000;
 
-/** A segment or a manifest of layout 2. A manifest has no `first`. */
+/** A segment or a manifest. A manifest has no `first`. */
 interface TrueObject {
   readonly first?: number;
   readonly last: TruePoint;
@@ -48,12 +47,10 @@ export interface AuditedHistory extends DatedHistory {
 export class ArchiveOracle {
   /** Called after each put, before its writer gets the response. */
   onStored: ((key: string) => void) | null = null;
-  /** True while the location has backups of an older release, and no operator has asked for layout 2. */
-  mustKeepOldLayout = false;
   readonly #world: World;
   readonly #defaultState: DefaultStateOracle;
   readonly #random: SimRandom;
-  /** The highest point that each log has archived in layout 2. */
+  /** The highest point that each log has archived. */
   readonly #tips = new Map<TrueLog, TruePoint | null>();
   readonly #objects = new Map<string, TrueObject>();
   /** The points that must stay restorable for good. */
@@ -132,31 +129,6 @@ export class ArchiveOracle {
     return this.#hold(() => this.#audit());
   }
 
-  /** Makes only that check of an audit which holds for copies in layout 1 too. */
-  checkDefaultState(): Promise<void> {
-    return this.#hold(() => this.#defaultState.check(this.#cluster));
-  }
-
-  /** Restores the newest state of each history, and of its late objects in layout 1. */
-  checkNewestRestores(): Promise<void> {
-    return this.#hold(async () => {
-      const histories = await ArchivedHistory.list(this.createClient(), this.#cluster, NEVER_ABORTED);
-      if (histories.length === 0) throw new Error('the archive has no history');
-      for (const history of [...histories, ...histories.flatMap(({ lateOld }) => lateOld ?? [])]) {
-        const sizes = await history.wholeCheckpoints(NEVER_ABORTED);
-        const whole = history.checkpoints.filter((each) => sizes.has(each));
-        const newest = history.ranges().at(-1)?.to.index ?? 0;
-        const point = await history.find({ index: newest }, NEVER_ABORTED, whole);
-        // After a gap, a history in layout 1 can adopt a foreign checkpoint, so the logs are compared with
-        // this restore alone.
-        const [log] = point === null ? [] : await this.#defaultState.findLogs(point);
-        if (log === undefined)
-          throw new Error(`history ${history.name} restores no true state at index ${newest}`);
-        await checkRestore({ history, whole, points: log.points }, newest);
-      }
-    });
-  }
-
   #hold<T>(check: () => Promise<T>): Promise<T> {
     const world = this.#world;
     return world.hosts.time.hold(check).catch((error: Error) => {
@@ -166,10 +138,8 @@ export class ArchiveOracle {
   }
 
   #notePut(log: TrueLog, key: string): void {
-    const [, folder, cluster] = CLUSTER_KEY_PATTERN.exec(key) ?? [];
+    const [, cluster] = CLUSTER_KEY_PATTERN.exec(key) ?? [];
     if (cluster === undefined) return;
-    if (folder === 'v2' && this.mustKeepOldLayout)
-      this.#world.fail('backups-restore', `the ${log.name} switches the location without a request: ${key}`);
     this.#cluster = cluster as ClusterId;
     this.#defaultState.notePut(log, key);
     const { points } = log;
@@ -206,7 +176,6 @@ export class ArchiveOracle {
     const world = this.#world;
     const fail = (text: string) => world.fail('backups-restore', `the ${log.name} deletes ${text}: ${key}`);
     const object = this.#objects.get(key);
-    if (/^v1\/|\/segments-1\//.test(key) && visibleTips.get(log) != null) fail('a backup of the old layout');
     if (object === undefined) return;
     world.count(object.first === undefined ? 'deleted checkpoint' : 'deleted segment');
     if (!log.contains(object.last)) fail('a state that it never had');
@@ -239,7 +208,7 @@ export class ArchiveOracle {
       throw new Error(`the archive shows ${audited.length} histories instead of ${this.#tips.size}`);
     if (audited.length > 1) this.#world.count('archive with a fork');
     const offered = new Set(audited.flatMap(({ ranges, points }) => pointsIn(ranges, points)));
-    for (const point of [...this.#keptPoints, ...(await this.#findOldPoints())])
+    for (const point of this.#keptPoints)
       if (!offered.has(point)) throw new Error(`index ${point.entry.index} can no longer be restored`);
     for (const log of this.#tips.keys()) this.#checkCompleteness(log, audited);
     await this.#defaultState.check(this.#cluster);
@@ -296,19 +265,6 @@ export class ArchiveOracle {
       world.count(`time that is ${answer}`);
       if (answer === 'selected' || answer === 'warned') audited.times.push(time);
     }
-  }
-
-  /**
-   * Returns the points that the objects of the old layout offer by themselves. The new layout must hide none
-   * of them.
-   */
-  async #findOldPoints(): Promise<TruePoint[]> {
-    const old = new MemoryArchive();
-    for (const [key, bytes] of this.#world.archive.objects)
-      if (!key.startsWith('v2/')) old.objects.set(key, bytes);
-    const histories = await ArchivedHistory.list(this.createClient(old), this.#cluster, NEVER_ABORTED);
-    const [original] = this.#tips.keys();
-    return histories.flatMap((each) => pointsIn(each.ranges(), original?.points ?? []));
   }
 
   /** Checks that one history offers all states to which the log's checkpoints and segments lead. */

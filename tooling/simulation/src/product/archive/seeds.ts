@@ -17,17 +17,15 @@ import {
   pickPoint,
   restore,
   verifyBackups,
-  waitForNewLayout,
+  waitForFirstBackup,
 } from './backups.ts';
 import { CopiedCluster, expectForkWarning } from './copied-directories.ts';
 import { configure, Site } from './site.ts';
-import { UPGRADE_FORKS } from './upgrade-forks.ts';
 
 /** A leader that has lasted this long must apply retention. */
 const RETENTION_DELAY_MS = 330_000;
 /** A switch writes its record to the log, and then objects to these folders. */
-export const SWITCH_STEPS = ['record', 'epochs', 'bridges', 'packs', 'manifests', 'segments', 'ends'];
-const HANDOVER_STEPS = ['bridges', 'ends'];
+export const SWITCH_STEPS = ['record', 'epochs', 'packs', 'manifests', 'segments'];
 
 /** A run counts `archive seed with NAME` once if it has counted the situation on the right at all. */
 export const ARCHIVE_SITUATIONS = {
@@ -38,10 +36,7 @@ export const ARCHIVE_SITUATIONS = {
   'a deleted segment': 'deleted segment',
   'a deleted checkpoint': 'deleted checkpoint',
   'a crash in the switch': 'crash in a switch',
-  'a handover': 'handover',
-  'a fork before an upgrade': 'fork before an upgrade',
   'a named history after a fork': 'named history after a fork',
-  'late objects': 'newer state that is late',
   'a lost epoch': 'newer state that is lost-epoch',
 };
 
@@ -94,16 +89,14 @@ const FORKS = {
 } satisfies Record<string, (original: Site, copy: Site) => Promise<Site[]>>;
 
 export interface ArchivePlan {
-  /** True if the cluster writes the old layout first. */
-  readonly hasHandover: boolean;
-  readonly fork: keyof typeof FORKS | keyof typeof UPGRADE_FORKS;
+  readonly fork: keyof typeof FORKS;
 }
 
 /** Draws the plan of the seed `archive-N`. Odd seeds run a service. */
 export function drawArchivePlan(number: number): Plan {
   const seed = `archive-${number}`;
   const random = new SimRandom(`plan ${seed}`);
-  const fork = random.pick(Object.keys({ ...FORKS, ...UPGRADE_FORKS })) as ArchivePlan['fork'];
+  const fork = random.pick(Object.keys(FORKS)) as ArchivePlan['fork'];
   const indexLimits = drawIndexLimits(new SimRandom(`indexes ${seed}`));
   const shape: Plan['shape'] = {
     durable: random.pick([1, 3] as const),
@@ -120,34 +113,21 @@ export function drawArchivePlan(number: number): Plan {
     hasQueueControls: false,
     ...(number % 2 === 1 && { service: { isPaged: random.chance(0.3), origin: 'new', indexLimits } }),
   };
-  const archive = { hasHandover: random.chance(0.6), fork };
+  const archive = { fork };
   return { seed, shape, workloads: [], faults: [], lanes: 1, isLiveness: false, restores: true, archive };
 }
 
-export async function runArchivePlan(world: World, { hasHandover, fork }: ArchivePlan): Promise<void> {
+export async function runArchivePlan(world: World, { fork }: ArchivePlan): Promise<void> {
   const cluster = new Cluster(world, '', []);
   const ids = Array.from({ length: cluster.shape.durable }, (_, i) => `n${i + 1}`);
   for (const id of ids) cluster.addNode(id, ids);
-  if (isUpgradeFork(fork)) {
-    const original = new Site(cluster);
-    await startInOldLayout(original);
-    await UPGRADE_FORKS[fork](original);
-    // The last requests of the stopped nodes may still arrive.
-    await world.sleep(MAX_BACKUP_MS);
-    await world.archiveOracle.checkDefaultState();
-    await world.archiveOracle.checkNewestRestores();
-  } else await forkAfterSwitch(cluster, hasHandover, fork);
+  await forkAfterSwitch(cluster, fork);
   for (const [name, counted] of Object.entries(ARCHIVE_SITUATIONS))
     if (world.counts.has(counted)) world.count(`archive seed with ${name}`);
 }
 
-function isUpgradeFork(fork: string): fork is keyof typeof UPGRADE_FORKS {
-  return fork in UPGRADE_FORKS;
-}
-
 async function forkAfterSwitch(
   cluster: Cluster,
-  hasHandover: boolean,
   fork: keyof typeof FORKS,
 ): Promise<void> {
   const { world } = cluster;
@@ -155,7 +135,7 @@ async function forkAfterSwitch(
   const retention = random.pick([{}, { archiveGenerations: 1, archiveDays: 0 }]);
   configure(cluster, { archiveEveryMs: random.pick([60_000, 900_000]), ...retention });
   const original = new Site(cluster);
-  await switchLayout(original, hasHandover);
+  await switchLayout(original);
 
   // From here on, the nodes compact their logs as early as they can.
   configure(cluster, {}, { checkpoints: { keepBytes: 0 } });
@@ -180,36 +160,15 @@ async function forkAfterSwitch(
   await restoreOriginal(cluster);
 }
 
-/** Lets the cluster write its first backups in layout 1, as an older release would. */
-async function startInOldLayout(site: Site): Promise<void> {
-  const { world } = site.cluster;
-  (site.cluster as Cluster).writesOldLayout = true;
-  world.archiveOracle.mustKeepOldLayout = true;
-  await site.start();
-  await site.backUp();
-  await world.sleep(world.random.between(0, 15_000));
-}
-
 /**
  * Starts the cluster, and crashes nodes at some steps of its switch. The nodes keep their logs, so the
  * archived log must get no gap.
  */
-async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
+async function switchLayout(site: Site): Promise<void> {
   const { cluster } = site;
   const { world } = cluster;
   const { random, archiveOracle } = world;
-  let firstIndex = 0;
-  if (hasHandover) {
-    await startInOldLayout(site);
-    site.requestNewLayout();
-    site.stop();
-    // After a stalled upload, the older release begins its log at a later checkpoint than its first one. The
-    // switch must continue that log, or else the last checkpoint.
-    const old = (await archiveOracle.audit()).flatMap((each) => each.ranges);
-    firstIndex = (old.findLast(({ logBytes }) => logBytes > 0) ?? old.at(-1))?.from.index ?? 0;
-  }
-  const possible = SWITCH_STEPS.filter((step) => hasHandover || !HANDOVER_STEPS.includes(step));
-  const steps = new Set(random.shuffle(possible).slice(0, 1 + random.below(4)));
+  const steps = new Set(random.shuffle(SWITCH_STEPS).slice(0, 1 + random.below(4)));
   let crashes = Promise.resolve();
   const crashAt = (step: string): void => {
     if (!steps.delete(step)) return;
@@ -228,12 +187,12 @@ async function switchLayout(site: Site, hasHandover: boolean): Promise<void> {
   site.log.onSwitchRecord = () => crashAt('record');
   archiveOracle.onStored = (key) => key.startsWith('v2/') && crashAt(key.split('/').at(-2) as string);
   await site.start();
-  await waitForNewLayout(world);
+  await waitForFirstBackup(world);
   await site.backUp();
   steps.clear();
   await crashes;
   const histories = await archiveOracle.audit();
-  const ranges = histories.flatMap((each) => each.ranges).filter(({ to }) => to.index >= firstIndex);
+  const ranges = histories.flatMap((each) => each.ranges);
   if (ranges.some(({ from }, i) => from.index > (ranges[i - 1]?.to.index ?? from.index) + 1))
     world.fail('backups-restore', `the switch has left a gap: ${JSON.stringify(ranges)}`);
 }

@@ -72,26 +72,6 @@ export class Site {
     return index;
   }
 
-  /** Upgrades the nodes, with a request for layout 2, at their next start. */
-  requestNewLayout(): void {
-    if ('writesOldLayout' in this.cluster) this.cluster.writesOldLayout = false;
-    configure(this.cluster, { archiveLayout: '2' });
-    this.#world.archiveOracle.mustKeepOldLayout = false;
-  }
-
-  /**
-   * Starts the stopped nodes during an outage of the archive, which ends once they have compacted their logs.
-   */
-  async startWithoutArchive(): Promise<void> {
-    const { cluster } = this;
-    const { archiveFaults } = cluster;
-    configure(cluster, {}, { checkpoints: { keepBytes: 0 } });
-    cluster.archiveFaults = 1;
-    await this.start();
-    for (let i = 0; i < 3; i++) await this.#takeCheckpoint();
-    cluster.archiveFaults = archiveFaults;
-  }
-
   async restart(): Promise<void> {
     this.stop(this.pickNodes());
     await this.#sleepUpTo(15_000);
@@ -239,7 +219,7 @@ export class Site {
 /** The change applies at each node's next start. */
 export function configure(
   { nodes }: Site['cluster'],
-  settings: Partial<Record<`archive${'Layout' | 'EveryMs' | 'Generations' | 'Days'}`, string | number>>,
+  settings: Partial<Record<`archive${'EveryMs' | 'Generations' | 'Days'}`, string | number>>,
   options: TestNodeConfig['options'] = {},
 ): void {
   for (const node of nodes) {

@@ -1,17 +1,17 @@
 import { type Entry, joinFrames, type Manifest } from '@smalti/core';
-import type { ArchiveClient } from '../archive/archive-client.ts';
-import { type ArchivedCheckpoint, listGenerations, warmCheckpoints } from '../archive/layout.ts';
-import { listSegments, type Segment, shortName } from '../archive/log-layout.ts';
-import { computeSegmentId, SEGMENT_BYTES } from '../archive/segment.ts';
-import { describeGap, type LogSource, uploadSegment } from '../upload/segment-upload.ts';
-import { buildPaths, checkpointsOn, endsOf, type SegmentPath } from './paths.ts';
+import type { ArchiveClient } from '../../src/archive/archive-client.ts';
+import { type ArchivedCheckpoint, listGenerations, warmCheckpoints } from '../../src/archive/layout.ts';
+import { listSegments, type Segment, shortName } from '../../src/archive/log-layout.ts';
+import { computeSegmentId, SEGMENT_BYTES } from '../../src/archive/segment.ts';
+import { describeGap, type LogSource, uploadSegment } from '../../src/upload/segment-upload.ts';
+import { buildPaths, checkpointsOn, endsOf, type SegmentPath } from '../../src/legacy/paths.ts';
 
 /** The end of the path that an uploader extends. */
 type Tip = Pick<Segment, 'last' | 'id'>;
 
 /**
- * Continues the archived log in layout 1 during a handover. Like the upload of a checkpoint, this needs no
- * proof of leadership. The caller runs one upload at a time. `EpochLogUploader` documents the public members.
+ * Uploads the log in layout 1 as releases up to 0.9.0 did, for the tests of its readers. The caller runs one
+ * upload at a time. `EpochLogUploader` documents the public members.
  */
 export class LogUploader {
   uploadedSegments = 0;
