@@ -66,7 +66,8 @@ function configurationOf(release: Release, directory: string): object {
   const third = {
     ...second,
     'allowed-origins': 'https://app.example.com',
-    archive: join(directory, 'archive'),
+    // The archives of releases up to 0.6.0 have layout 1, so their groups need a new location.
+    archive: join(directory, isAtLeast(release, '0.7.0') ? 'archive' : 'new-archive'),
     'archive-every': '15m',
     'archive-generations': 2,
     'archive-days': 7,
@@ -99,9 +100,7 @@ function configurationOf(release: Release, directory: string): object {
  * Waits until all nodes are ready.
  */
 export async function startRecordedGroup(release: Release, program: string, env = {}): Promise<Cluster> {
-  // Releases 0.3.0 to 0.6.0 have left an archive in layout 1, beside which a node starts only to switch it.
-  const layout = isAtLeast(release, '0.3.0') ? { SMALTI_ARCHIVE_LAYOUT: '2' } : {};
-  const cluster = await Cluster.plan({ env: () => ({ ...layout, ...env, SMALTI_TOKEN: TOKEN }) });
+  const cluster = await Cluster.plan({ env: () => ({ ...env, SMALTI_TOKEN: TOKEN }) });
   try {
     unpack(recordedFile(release, 'data.tar.gz'), cluster.directory);
     writeFileSync(cluster.config, JSON.stringify(configurationOf(release, cluster.directory)));

@@ -1,4 +1,6 @@
 /**
+ * This file reads `archives.tar.gz`, which has handovers from layout 1, and snapshots of that layout.
+ *
  * A simulation has let the uploaders of 0.8.0 write layout 1 for ten days, under faults, wrong clocks and a
  * second writer. Each *snapshot* is its archive at one of the simulation's audits, which compared the answers
  * of the reader of 0.9.0 with the true logs.
@@ -8,7 +10,10 @@ import { ArchiveClient, ArchivedHistory, CheckpointDownload, type RestoreTarget 
 import type { ClusterId, SmaltiError } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemoryArchive } from '@smalti/storage-memory';
+import { findRelease, recordedFile, recordedJson, scratchFolder, unpack } from './released.ts';
+import type { SampleFacts } from './sample-facts.ts';
 
+const RELEASE = findRelease('0.9.0');
 const { signal } = new AbortController();
 
 /** The snapshots of one seed. */
@@ -26,6 +31,22 @@ export interface Snapshot {
   readonly times: readonly number[];
   /** The result of {@link readSnapshot} in 0.9.0. */
   readonly histories: unknown;
+}
+
+export function readSeedRecord(seed: number): SeedRecord {
+  return JSON.parse(recordedJson(RELEASE, `seed-${seed}`, 'archives'));
+}
+
+/** Returns what the command of 0.9.0 has read in the archives of the handovers, and their states. */
+export function readHandoverFacts(): Pick<SampleFacts, 'at' | 'readings' | 'states'> {
+  return JSON.parse(recordedJson(RELEASE, 'facts', 'archives'));
+}
+
+/** Unpacks the handovers into a temporary folder, which is deleted on disposal. */
+export function unpackHandovers(): ReturnType<typeof scratchFolder> {
+  const scratch = scratchFolder();
+  unpack(recordedFile(RELEASE, 'archives.tar.gz'), scratch.path);
+  return scratch;
 }
 
 /** Lists the histories, verifies their checkpoints, restores the end of each range, and selects each time. */
