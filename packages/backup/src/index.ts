@@ -19,4 +19,4 @@ export {
   type DatedEntries,
   listClusters,
   type RestoreTarget,
-} from './layouts/archived-history.ts';
+} from './histories/archived-history.ts';

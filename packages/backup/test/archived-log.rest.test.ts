@@ -3,6 +3,7 @@ import { oneIn } from '@smalti/config/thorough';
 import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
+import { surveyCluster } from '../src/histories/reader.ts';
 import {
   ArchivedHistory,
   CheckpointDownload,
@@ -10,7 +11,6 @@ import {
   listClusters,
   type RestoreTarget,
 } from '../src/index.ts';
-import { surveyCluster } from '../src/layouts/reader.ts';
 import { CLUSTER, Replica, START_TIME, signal } from './replica.ts';
 import { type Checkpoint, toChunkSource } from './support.ts';
 

@@ -107,7 +107,8 @@ describe('a leader', () => {
       const first = await upgrade();
       const put = first.archive.put.bind(first.archive);
       let left = writes;
-      first.archive.put = (...args) => (left-- > 0 ? put(...args) : Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'crashed')));
+      first.archive.put = (...args) =>
+        left-- > 0 ? put(...args) : Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'crashed'));
       isDone = await first.handOver().then(
         () => true,
         () => false,

@@ -137,7 +137,11 @@ export class Leader extends Replica implements AncestryPort {
     const index = this.checkpoint();
     await this.uploadLog();
     const mark = (folder: string, at: number, suffix: string | number) =>
-      this.archive.put(`v2/${CLUSTER}/${folder}/${this.epochs.at(-1)?.id}-${at}-${suffix}`, PLACEHOLDER_BODY, signal);
+      this.archive.put(
+        `v2/${CLUSTER}/${folder}/${this.epochs.at(-1)?.id}-${at}-${suffix}`,
+        PLACEHOLDER_BODY,
+        signal,
+      );
     await this.flush();
     await mark('bridges', index, shortName((this.checkpoints.at(-1) as Checkpoint).manifest));
     await this.saveAgain();

@@ -16,9 +16,9 @@ import { encodeMarker } from '@smalti/raft/internal';
 import { Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
 import { ArchiveClient } from '../src/index.ts';
-import { LogUploader } from './layout-1/log-uploader.ts';
 import type { UploaderOptions } from '../src/upload/checkpoint-uploader.ts';
 import { ArchiveUploader } from './layout-1/archive-uploader.ts';
+import { LogUploader } from './layout-1/log-uploader.ts';
 import {
   buildCheckpoint,
   type Checkpoint,

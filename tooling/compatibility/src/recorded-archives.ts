@@ -71,7 +71,8 @@ export async function readSnapshot(
     for (const { from, to } of history.ranges(whole)) {
       const point = await find({ index: to.index });
       const hash = createHash('sha256').update(point?.checkpoint.root ?? '');
-      for await (const entries of point?.entries(signal) ?? []) for (const { frame } of entries) hash.update(frame);
+      for await (const entries of point?.entries(signal) ?? [])
+        for (const { frame } of entries) hash.update(frame);
       ranges.push({ from, to, restored: hash.digest('hex').slice(0, 16) });
     }
     const selections = [];

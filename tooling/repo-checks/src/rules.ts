@@ -194,7 +194,7 @@ export const layout = {
   withoutFolderCycles: layeredAtEveryDepth,
   /** The folders that serve only old data, each with the only files outside it that may import it. */
   frozen: {
-    'packages/backup/src/legacy': ['internal.ts', 'layouts/reader.ts', 'layouts/writer.ts'].map(
+    'packages/backup/src/legacy': ['internal.ts', 'histories/reader.ts', 'histories/forget.ts'].map(
       (file) => `packages/backup/src/${file}`,
     ),
   },

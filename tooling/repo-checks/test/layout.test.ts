@@ -68,15 +68,15 @@ it('demands that the table names exactly the folders', () => {
 });
 
 it.each([
-  ['layouts/reader.ts', '../legacy/a.ts', null],
-  ['layouts/forget.ts', '../legacy/a.ts', 'is frozen'],
+  ['histories/reader.ts', '../legacy/a.ts', null],
+  ['histories/writer.ts', '../legacy/a.ts', 'is frozen'],
   ['ancestry/lines.ts', '../legacy/a.ts', 'is frozen'],
-  ['ancestry/lines.ts', '../layouts/reader.ts', 'only the folders below it'],
+  ['ancestry/lines.ts', '../histories/reader.ts', 'only the folders below it'],
   ['ancestry/lines.ts', '../index.ts', 'only the folders below it'],
 ])('keeps the frozen folder of backup apart: %s imports %s', (path, target, message) => {
   const folder = 'packages/backup';
   const readme = readFileSync(new URL(`../../../${folder}/README.md`, import.meta.url), 'utf8');
-  const folders = ['file', 'layouts', 'ancestry', 'legacy', 'upload', 'download', 'archive', 'checkpoint'];
+  const folders = ['file', 'histories', 'ancestry', 'legacy', 'upload', 'download', 'archive', 'checkpoint'];
   const repository: Repository = {
     root: { name: 'root' },
     catalogs: new Map(),

@@ -1,6 +1,7 @@
 /*
- * This file uploads one *segment*, which is an archive object with consecutive log entries. All entries of a segment have the same calendar offset. An upload succeeds only
- * if the store returns the object's last byte afterwards.
+ * This file uploads one *segment*, which is an archive object with consecutive log entries. All entries of a
+ * segment have the same calendar offset. An upload succeeds only if the store returns the object's last byte
+ * afterwards.
  */
 import { type ClusterId, type CommittedLog, type Entry, type Manifest, SmaltiError } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';

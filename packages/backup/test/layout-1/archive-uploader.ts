@@ -1,6 +1,7 @@
 /*
  * This file writes checkpoints in archive layout 1 as releases up to 0.8.0 did, for the tests of its readers.
- * Copies of a cluster can write to the same archive, and the keys of that layout do not show which copy wrote a checkpoint.
+ * Copies of a cluster can write to the same archive, and the keys of that layout do not show which copy wrote
+ * a checkpoint.
  *
  * So an uploader stores a record before each checkpoint's manifest, which is the object that completes the
  * upload. The record lists the checkpoints of the uploader's own history, with their calendar offsets and

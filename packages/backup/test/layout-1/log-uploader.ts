@@ -3,8 +3,8 @@ import type { ArchiveClient } from '../../src/archive/archive-client.ts';
 import { type ArchivedCheckpoint, listGenerations, warmCheckpoints } from '../../src/archive/layout.ts';
 import { listSegments, type Segment, shortName } from '../../src/archive/log-layout.ts';
 import { computeSegmentId, SEGMENT_BYTES } from '../../src/archive/segment.ts';
-import { describeGap, type LogSource, uploadSegment } from '../../src/upload/segment-upload.ts';
 import { buildPaths, checkpointsOn, endsOf, type SegmentPath } from '../../src/legacy/paths.ts';
+import { describeGap, type LogSource, uploadSegment } from '../../src/upload/segment-upload.ts';
 
 /** The end of the path that an uploader extends. */
 type Tip = Pick<Segment, 'last' | 'id'>;

@@ -31,11 +31,14 @@ describe('the check before a start', () => {
     },
   );
 
-  it.each([null, toClusterId('b2'.repeat(16))])('passes the cluster %s without a warning', async (cluster) => {
-    const { platform, backup, warnings } = setUp({ layout: '2' });
-    await backup.open(platform, cluster, true);
-    expect(warnings).toEqual([]);
-  });
+  it.each([null, toClusterId('b2'.repeat(16))])(
+    'passes the cluster %s without a warning',
+    async (cluster) => {
+      const { platform, backup, warnings } = setUp({ layout: '2' });
+      await backup.open(platform, cluster, true);
+      expect(warnings).toEqual([]);
+    },
+  );
 
   it('does not concern an observer', async () => {
     const { platform, backup } = setUp();

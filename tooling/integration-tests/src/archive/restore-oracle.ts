@@ -97,13 +97,11 @@ export class RestoreOracle {
       for (const id of this.#verifiedRoots.keys())
         if (id.startsWith(generation)) this.#verifiedRoots.delete(id);
     }
-    const [, last, index = last, root] =
-      /segments\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
+    const [, last, index = last, root] = /segments\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
     if (index === undefined) return;
     if (this.#archive.objects.has(key)) {
       this.#logByObject.set(key, writer);
-      if (this.#divergesAt(writer, Number(index)))
-        this.counts.writers = this.#divergedLogs.add(writer).size;
+      if (this.#divergesAt(writer, Number(index))) this.counts.writers = this.#divergedLogs.add(writer).size;
       if (root === undefined) return;
       this.#manifestWrittenAt.set(root, trueTimeOf(this.#sim));
       this.#firstIndex = Math.min(this.#firstIndex, Number(index));

@@ -53,10 +53,5 @@ async function findProblems(plan: Plan): Promise<string[]> {
  */
 export function archiveSeed(fork: ArchivePlan['fork'], service?: Shape['service']) {
   const shape = { durable: 1, isEmbedded: false, tuning: 'default', hasArchive: true } as const;
-  return forced(
-    [],
-    [],
-    { ...shape, ...(service && { service }) },
-    { restores: true, archive: { fork } },
-  );
+  return forced([], [], { ...shape, ...(service && { service }) }, { restores: true, archive: { fork } });
 }

@@ -23,7 +23,9 @@ export const MAX_BACKUP_MS = 2 * MAX_RECOVERY_MS;
 
 export async function waitForFirstBackup(world: World): Promise<void> {
   await world.eventually('backups-restore', MAX_BACKUP_MS, () =>
-    world.archive.objects.keys().some((key) => key.includes('/manifests/')) ? null : 'the archive has no checkpoint',
+    world.archive.objects.keys().some((key) => key.includes('/manifests/'))
+      ? null
+      : 'the archive has no checkpoint',
   );
 }
 

@@ -126,10 +126,7 @@ export async function runArchivePlan(world: World, { fork }: ArchivePlan): Promi
     if (world.counts.has(counted)) world.count(`archive seed with ${name}`);
 }
 
-async function forkAfterSwitch(
-  cluster: Cluster,
-  fork: keyof typeof FORKS,
-): Promise<void> {
+async function forkAfterSwitch(cluster: Cluster, fork: keyof typeof FORKS): Promise<void> {
   const { world } = cluster;
   const { random } = world;
   const retention = random.pick([{}, { archiveGenerations: 1, archiveDays: 0 }]);

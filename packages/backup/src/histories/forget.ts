@@ -3,8 +3,7 @@
  * abandoned history of a cluster, or its objects in layout 1 after the switch to layout 2.
  *
  * It deletes no object that another history may need, and refuses a history that is still written. To detect
- * a writer in layout 2, it stores a *probe* object, which every running leader answers. A writer in layout 1
- * cannot answer, so its history must have had no upload for eight days.
+ * a writer, it stores a *probe* object, which every running leader answers.
  */
 import { type ArchiveObject, type ClusterId, SmaltiError, toHex } from '@smalti/core';
 import type { EpochHistory } from '../ancestry/epoch-history.ts';
@@ -18,36 +17,24 @@ import {
   readLabels,
 } from '../ancestry/epoch-objects.ts';
 import { type Placed, startOf } from '../ancestry/lines.ts';
+import { checkpointSteps, indexAndPackKeys, refusal, type Selection } from '../ancestry/selection.ts';
+import { type ClusterSurvey, partsOf } from '../ancestry/survey.ts';
 import { type ArchiveClient, forEachConcurrently, sleep } from '../archive/archive-client.ts';
+import { manifestKey, oldFolders } from '../archive/layout.ts';
+import { segmentKey } from '../archive/log-layout.ts';
 import {
-  type ArchivedCheckpoint,
-  type Generation,
-  indexKey,
-  type LogPoint,
-  manifestKey,
-  oldFolders,
-  packKey,
-} from '../archive/layout.ts';
-import { type Segment, segmentKey } from '../archive/log-layout.ts';
-import { CheckpointDownload } from '../download/checkpoint-download.ts';
-import {
-  endOfParts,
   type HistoryPart,
   mergeRanges,
   type RestorableRange,
   unmergedRanges,
 } from '../download/history-part.ts';
-import { DAY_MS } from '../upload/retention.ts';
-import { type ClusterSurvey, type OldHistory, partsOf, precedesEnd, surveyCluster } from './reader.ts';
+import type { JoinedSurvey } from '../legacy/old-parts.ts';
+import { selectOldObjects } from '../legacy/old-selection.ts';
+import { surveyCluster } from './reader.ts';
 
 /** A leader checks for probes once a minute, so it has two chances to answer within this time. */
 const PROBE_WAIT_MS = 150_000;
 const PROBE_POLL_MS = 10_000;
-/**
- * An idle writer of layout 1 shows itself only once per `--archive-every`. The archive does not record that
- * setting, whose maximum is seven days.
- */
-const MIN_OLD_SILENCE_DAYS = 8;
 
 type ForgetTarget = { readonly history: string } | 'old-layout';
 
@@ -69,23 +56,6 @@ export interface ForgetPlan {
    * @throws SmaltiError `BAD_OPTION` if the history is still written; `ARCHIVE_FAILED`.
    */
   run(signal: AbortSignal, isStopped?: boolean): Promise<void>;
-}
-
-/** The objects of a target in one listing. */
-interface Selection {
-  readonly parts: readonly HistoryPart[];
-  /**
-   * The keys to delete. Each step ends before the next begins, in an order that lets a second run finish an
-   * interrupted one.
-   */
-  readonly steps: readonly (readonly string[])[];
-  /** The target, if it is a history in layout 2. */
-  readonly current?: EpochHistory;
-  /**
-   * For a history in layout 1, whose writer answers no probe: the time of its last upload, or null if the
-   * store has no timestamps.
-   */
-  readonly writtenAt?: number | null;
 }
 
 /**
@@ -136,17 +106,7 @@ export async function planForget(
         target,
         stop,
       );
-      const { writtenAt = -Infinity } = selection;
-      if (writtenAt === null)
-        throw refusal(
-          client,
-          `${describe(target)} may still be written, because the store has no timestamps that would show an idle cluster; stop its cluster, and delete the keys that --json lists without --yes`,
-        );
-      if (client.ports.clock.wallNow() - writtenAt < MIN_OLD_SILENCE_DAYS * DAY_MS)
-        throw refusal(
-          client,
-          `${describe(target)} may still be written: its last upload was at ${new Date(writtenAt).toISOString()}; stop its cluster, and run the command ${MIN_OLD_SILENCE_DAYS} days later`,
-        );
+      selection.requireUnwritten?.();
       await deleteSelected(selection, stop);
     },
   };
@@ -172,7 +132,7 @@ function explainMissingEpochs(survey: ClusterSurvey, { current }: Selection): st
 async function findWarnings(
   client: ArchiveClient,
   cluster: ClusterId,
-  { histories, old }: ClusterSurvey,
+  { histories, old }: JoinedSurvey,
   { current, steps }: Selection,
   signal: AbortSignal,
 ): Promise<string[]> {
@@ -272,24 +232,24 @@ async function whenUnwritten(
 async function select(
   client: ArchiveClient,
   cluster: ClusterId,
-  survey: ClusterSurvey,
+  survey: JoinedSurvey,
   target: ForgetTarget,
   signal: AbortSignal,
 ): Promise<Selection> {
-  if (target === 'old-layout') return await selectOldLayout(client, cluster, survey, signal);
+  const name = target === 'old-layout' ? null : target.history;
   // An earlier epoch's name is not accepted. Once its history is deleted, it would select the one that has
   // branched from it.
-  const current = survey.current.find(({ name }) => name === target.history);
+  const current = survey.current.find((each) => each.name === name);
   if (current !== undefined) return selectCurrent(cluster, current, survey.answers);
-  const separate = survey.old.filter(({ history }) =>
-    survey.histories.some((each) => (each.current === undefined ? each.old : each.late) === history),
+  const old = await selectOldObjects(client, cluster, survey, name, signal);
+  if (old !== null) return old;
+  const separate = survey.histories.flatMap(
+    (each) => (each.current === undefined ? each : each.late)?.old ?? [],
   );
-  const old = separate.find(({ history }) => history.isNamed(target.history));
-  if (old !== undefined) return selectOldHistory(survey, old);
-  const names = [...survey.current, ...separate.map(({ history }) => history)].map(({ name }) => name);
+  const names = [...survey.current, ...separate].map((each) => each.name);
   throw refusal(
     client,
-    `${target.history} is not the present name of a history of cluster ${cluster}; the archive has ${names.join(', ') || 'none'}`,
+    `${name} is not the present name of a history of cluster ${cluster}; the archive has ${names.join(', ') || 'none'}`,
   );
 }
 
@@ -310,125 +270,6 @@ function selectCurrent(
   return { parts: [current], steps, current };
 }
 
-/** If histories of layout 2 descend from the target, their past stays. */
-function selectOldHistory({ old }: ClusterSurvey, { history, heirs, strayBridges }: OldHistory): Selection {
-  const others = old.map((each) => each.history).filter((each) => each !== history);
-  const shared = new Set(
-    others.flatMap((each) => [...each.checkpoints, ...each.segments, ...each.recordKeys]),
-  );
-  const isInherited = (point: LogPoint): boolean =>
-    heirs.some((each) => each.ends.length === 0 || precedesEnd(point, each));
-  const checkpoints = history.checkpoints.filter((each) => !shared.has(each) && !isInherited(each));
-  const uploadTimes = new Map(history.generations.flatMap(({ storedAt }) => [...storedAt]));
-  const segments = history.segments.filter((each) => !shared.has(each) && !isInherited(lastEntryOf(each)));
-  const usedBridges = new Set(old.flatMap((each) => each.heirs).flatMap(({ bridges }) => bridges));
-  return {
-    parts: [history],
-    steps: [
-      strayBridges.filter((each) => !usedBridges.has(each)).map(({ key }) => key),
-      // From the end, so that the rest stays one path.
-      segments.map(segmentKey).reverse(),
-      ...checkpointSteps(history.generations, checkpoints, others.length + heirs.length > 0),
-      heirs.length > 0 ? [] : history.recordKeys.filter((key) => !shared.has(key)),
-    ],
-    writtenAt:
-      uploadTimes.size === 0
-        ? null
-        : history.checkpoints.reduce(
-            (last, each) => Math.max(last, uploadTimes.get(manifestKey(each)) ?? 0),
-            endOfParts([history]).time,
-          ),
-  };
-}
-
-async function selectOldLayout(
-  client: ArchiveClient,
-  cluster: ClusterId,
-  survey: ClusterSurvey,
-  signal: AbortSignal,
-): Promise<Selection> {
-  const { generations, segments, recordKeys } = survey.oldListing;
-  if (generations.length + segments.length + recordKeys.length === 0)
-    throw refusal(client, 'the cluster has no objects in layout 1');
-  if (survey.current.every(({ ends }) => ends.length === 0))
-    throw refusal(
-      client,
-      `layout 1 may still be needed, because the archive records no finished switch to layout 2; once you no longer need those backups, delete the folders ${oldFolders(cluster).join(' and ')} yourself`,
-    );
-  const independent: EpochHistory[] = [];
-  for (const each of survey.current)
-    if (each.ends.length > 0 && (await hasWholeCheckpoint(client, each, signal))) independent.push(each);
-  if (independent.length === 0)
-    throw refusal(
-      client,
-      'layout 1 is still needed, because layout 2 has no verified and whole checkpoint that replaces it; wait for the next backup',
-    );
-  const replaced = survey.old.filter(
-    ({ hasEnded, heirs }) => hasEnded && heirs.every((each) => independent.includes(each)),
-  );
-  const spared = survey.old.filter((each) => !replaced.includes(each)).map(({ history }) => history);
-  if (replaced.length === 0 && spared.length > 0)
-    throw refusal(
-      client,
-      `layout 1 has backups that layout 2 does not replace, in the histories ${spared.map(({ name }) => name).join(', ')}; restore them, or forget them with --history`,
-    );
-  const kept = new Set(spared.flatMap((each) => [...each.checkpoints, ...each.segments, ...each.recordKeys]));
-  const isReplaced = (segment: Segment): boolean =>
-    !kept.has(segment) && independent.some((each) => precedesEnd(lastEntryOf(segment), each));
-  const checkpoints = generations.flatMap((each) => each.checkpoints).filter((each) => !kept.has(each));
-  const strayBridges = survey.old
-    .flatMap((each) => each.strayBridges)
-    .filter(({ name }) => replaced.some(({ history }) => history.namesCheckpoint(name)));
-  return {
-    parts: replaced.map(({ history }) => history),
-    // The log links the checkpoints to their heir, so it goes after them.
-    steps: [
-      strayBridges.map(({ key }) => key),
-      ...checkpointSteps(generations, checkpoints, spared.length > 0),
-      recordKeys.filter((key) => !kept.has(key)),
-      segments.filter(isReplaced).map(segmentKey),
-    ],
-  };
-}
-
-async function hasWholeCheckpoint(
-  client: ArchiveClient,
-  { checkpoints }: EpochHistory,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const newest = checkpoints.at(-1);
-  try {
-    if (newest !== undefined) await CheckpointDownload.open(client, newest, signal);
-    return newest !== undefined;
-  } catch (error) {
-    if (!(error instanceof SmaltiError) || error.retryable) throw error;
-    return false;
-  }
-}
-
-/**
- * Returns the keys of the manifests, and then those of the indexes and packs that no other manifest may need.
- * @param hasOtherHistory keeps the packs of the highest generation, on which a running upload may rely.
- */
-function checkpointSteps(
-  generations: readonly Generation[],
-  checkpoints: readonly ArchivedCheckpoint[],
-  hasOtherHistory: boolean,
-): string[][] {
-  const deleted = new Set(checkpoints);
-  const unused = (hasOtherHistory ? generations.slice(0, -1) : generations).filter(
-    (each) => !each.hasUnknownManifest && each.checkpoints.every((checkpoint) => deleted.has(checkpoint)),
-  );
-  return [checkpoints.map(manifestKey), ...indexAndPackKeys(unused)];
-}
-
-function indexAndPackKeys(generations: readonly Generation[]): string[][] {
-  return [
-    generations.flatMap((each) => [...each.indexes.keys()].map((id) => indexKey(each, id))),
-    generations.flatMap((each) => [...each.packs.keys()].map((id) => packKey(each, id))),
-  ];
-}
-
 function keysOf({ generations, checkpoints, segments }: HistoryPart): string[] {
   const used = generations.filter(({ generation }) =>
     checkpoints.some((each) => each.generation === generation),
@@ -436,14 +277,6 @@ function keysOf({ generations, checkpoints, segments }: HistoryPart): string[] {
   return [...checkpoints.map(manifestKey), ...segments.map(segmentKey), ...indexAndPackKeys(used).flat()];
 }
 
-function lastEntryOf({ last, lastTime }: Segment): LogPoint {
-  return { index: last, time: lastTime };
-}
-
 function describe(target: ForgetTarget): string {
   return target === 'old-layout' ? 'layout 1' : `history ${target.history}`;
-}
-
-function refusal({ location }: ArchiveClient, message: string): SmaltiError {
-  return new SmaltiError('BAD_OPTION', `${location}: ${message}`);
 }

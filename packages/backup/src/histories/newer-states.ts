@@ -2,21 +2,19 @@
  * Before a restore, this file looks for evidence in the archive that the cluster had a newer state than the
  * one that can be restored, so that the restore can refuse or warn before it loses writes.
  *
- * A *history* is one unbranched sequence of checkpoints and log segments. It has a part in archive layout 1
- * (`old`), in layout 2 (`current`), or in both. In layout 2, an *epoch* object records one period of
- * leadership and names its parent. That chain, the `line`, decides to which history an object belongs, and
- * `ends` are the markers of the point where layout 1 ended. An *orphan* is a log segment that belongs to no
- * history with a checkpoint.
+ * A *history* is one unbranched sequence of checkpoints and log segments. An *epoch* object records one
+ * period of leadership and names its parent. That chain, the `line`, decides to which history an object
+ * belongs. An *orphan* is a log segment that belongs to no history with a checkpoint.
  *
  * Within a history, a higher index is newer. Across histories, a later calendar time is newer, because a
  * cluster that was rolled back writes its newer entries at lower indexes.
  */
 import type { EpochHistory } from '../ancestry/epoch-history.ts';
 import type { ArchivedEpoch } from '../ancestry/epoch-objects.ts';
+import { type ClusterSurvey, type JoinedHistory, partsOf } from '../ancestry/survey.ts';
 import { byIndex, type LogPoint } from '../archive/layout.ts';
 import { endOf } from '../archive/log-layout.ts';
 import { endOfParts, lastGroupTimeOf } from '../download/history-part.ts';
-import { type ClusterSurvey, type JoinedHistory, partsOf, precedesEnd } from './reader.ts';
 
 /** A state that the cluster once had, with its index and calendar time. */
 export interface NewerState extends LogPoint {
@@ -26,7 +24,7 @@ export interface NewerState extends LogPoint {
    * - `lost-segment`, `lost-epoch`: a log segment or an epoch on the way to it was uploaded, and has
    *   disappeared.
    * - `unfinished`: an object on the way to it is missing, and may never have been uploaded.
-   * - `late`: an older release has written the state in layout 1, after the switch to layout 2.
+   * - `late`: the state was written in layout 1, after the switch to layout 2.
    * - `elsewhere`: the state belongs to another history, which has no checkpoint.
    */
   readonly cause: 'lost-segment' | 'lost-epoch' | 'unfinished' | 'late' | 'elsewhere';
@@ -42,7 +40,7 @@ export function findNewerStates(survey: ClusterSurvey, history: JoinedHistory, i
   const end = endOfParts(partsOf(history));
   const hasLostSegment = partsOf(history).some((part) => part.hasLostSegmentAfter(index));
   const unreachableEnd = end.index > index ? [end] : [];
-  const late = history.late === undefined ? [] : [endOfParts([history.late])];
+  const late = history.late === undefined ? [] : [endOfParts(partsOf(history.late))];
   const newestOf = (cause: NewerState['cause'], points: readonly LogPoint[]): NewerState[] =>
     points
       .toSorted((a, b) => b.time - a.time)
@@ -84,24 +82,15 @@ function findEndsAfterLostEpoch(survey: ClusterSurvey, history: JoinedHistory): 
 
 /** Returns the newer states among the objects that no checkpoint makes restorable. */
 function findInOtherHistories(survey: ClusterSurvey, history: JoinedHistory, index: number): LogPoint[] {
-  const { current } = history;
   const { time } = endOfParts(partsOf(history));
   const withoutCheckpoint = survey.current.filter(
     (each) => !survey.histories.some((one) => one.current === each),
-  );
-  // After a rollback to an older release, the cluster writes layout 1 again. Its segments past the switch are
-  // newer, whatever their calendar time is.
-  const lateSegments = survey.orphans.filter(
-    ({ layout, last, lastTime }) =>
-      layout === 1 &&
-      current?.ends.some((end) => lastTime >= end.time) &&
-      !precedesEnd({ index: last, time: lastTime }, current),
   );
   const disconnected = findDisconnectedHistories(survey, history).filter((each) =>
     withoutCheckpoint.includes(each),
   );
   return [
-    ...lateSegments.map(endOf),
+    ...(history.lateOrphans ?? []),
     ...disconnected.map(lastPointOf).filter((each) => each.index > index),
     ...[...survey.orphans.map(endOf), ...withoutCheckpoint.map(lastPointOf)].filter(
       (each) => each.time > time,
@@ -110,27 +99,18 @@ function findInOtherHistories(survey: ClusterSurvey, history: JoinedHistory, ind
 }
 
 /**
- * Returns the states beyond the history's end to which a metadata object refers. An epoch, the marker of the
- * end of layout 1, and a history record of layout 1 each name a log index, and can be uploaded before the log
- * reaches it. Epochs do not count if only their first entries are missing, because a leader's first entry
- * holds no write.
+ * Returns the states beyond the history's end to which a metadata object refers. Such an object names a log
+ * index, and can be uploaded before the log reaches it. Epochs do not count if only their first entries are
+ * missing, because a leader's first entry holds no write.
  */
 function findReferencedStates(history: JoinedHistory): LogPoint[] {
   const end = endOfParts(partsOf(history));
-  if (history.current === undefined) {
-    const indexes = (history.old?.recordKeys ?? []).map((key) => Number(/(\d+)-\w+$/.exec(key)?.[1]));
-    // The key of a record has no time.
-    return indexes.filter((index) => index > end.index).map((index) => ({ index, time: end.time }));
-  }
-  const { line, ends } = history.current;
-  const laterEpochs = line.epochs.filter(({ first }) => first > end.index);
+  const announced = history.announced?.filter(({ index }) => index > end.index) ?? [];
+  const laterEpochs = history.current?.line.epochs.filter(({ first }) => first > end.index) ?? [];
   const last = laterEpochs.at(-1);
-  const layout1Ends = ends
-    .filter(({ index }) => index > end.index)
-    .map(({ index, time }) => ({ index, time: time - (line.epochAt(index)?.leadMs ?? 0) }));
   return last !== undefined && last.first > end.index + laterEpochs.length
-    ? [firstPointOf(last), ...layout1Ends]
-    : layout1Ends;
+    ? [firstPointOf(last), ...announced]
+    : announced;
 }
 
 /**

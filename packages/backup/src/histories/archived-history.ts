@@ -1,5 +1,6 @@
 import { type ClusterId, type Entry, SmaltiError } from '@smalti/core';
 import { type ClusterOrigin, type EpochLabels, readLabels } from '../ancestry/epoch-objects.ts';
+import { type ClusterSurvey, type JoinedHistory, partsOf } from '../ancestry/survey.ts';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import {
   type ArchivedCheckpoint,
@@ -22,7 +23,7 @@ import { RestorePoint, readInOrder } from '../download/restore-point.ts';
 import { UsablePacks } from '../download/usable-packs.ts';
 import { isSizeDrop } from '../upload/retention.ts';
 import { findNewerStates, type NewerState } from './newer-states.ts';
-import { type ClusterSurvey, findStateAt, type JoinedHistory, partsOf, surveyCluster } from './reader.ts';
+import { findStateAt, surveyCluster } from './reader.ts';
 
 /**
  * The state to restore: the state after the entry at `index`, or the state at the calendar time `time`. Null
@@ -98,7 +99,7 @@ export class ArchivedHistory {
     this.host = labels?.host || null;
     this.origin = labels?.origin ?? null;
     this.branchedAt = current?.branchedAt ?? null;
-    this.lateOld = late === undefined ? null : new ArchivedHistory(client, { old: late }, survey, null);
+    this.lateOld = late === undefined ? null : new ArchivedHistory(client, late, survey, null);
     newerStateFinders.set(this, (index) => findNewerStates(survey, joined, index));
   }
 
