@@ -88,7 +88,7 @@ export interface MemberOptions {
   readonly archiveGenerations?: number;
   /** The number of previous days for which the archive also keeps the last checkpoint of the day. Default: 7. */
   readonly archiveDays?: number;
-  /** With the value 2, the group switches an archive location that has backups in layout 1 to layout 2. Without it, the node refuses to start on such a location. Never give it to a copy of the cluster. Default: auto. */
+  /** This setting has no effect, because every node writes its archive in layout 2. Default: auto. */
   readonly archiveLayout?: 'auto' | '2';
   /** Create an empty cluster although the archive has backups of an earlier one. The refusal prints the code, which is valid until the new cluster has made its first backup. */
   readonly confirmEmptyStart?: string;
