@@ -112,15 +112,20 @@ export class Ticket {
     /* mark: grant-by-name */ this.require(NAMED_GRANTS[kind], Buffer.from(name).toString('latin1'));
   }
 
+  /** Returns true if the ticket grants one right on a name in its stored form. */
+  has(right: TicketRight, name: string): boolean {
+    if (this.#grants.all === true && right !== 'join') return true;
+    // The locks of transactions belong to their keys, so not even the pattern `*` matches them.
+    const isInternal = right === 'lock' && name.startsWith(TRANSACTION_LOCK_PREFIX);
+    return !isInternal && this.#matcherFor(right).match(name);
+  }
+
   /**
    * Checks one right on a name in its stored form.
    * @throws SmaltiError `DENIED`
    */
   require(right: TicketRight, name: string): void {
-    if (this.#grants.all === true && right !== 'join') return;
-    // The locks of transactions belong to their keys, so not even the pattern `*` matches them.
-    const isInternal = right === 'lock' && name.startsWith(TRANSACTION_LOCK_PREFIX);
-    if (!isInternal && this.#matcherFor(right).match(name)) return;
+    if (this.has(right, name)) return;
     const shown = JSON.stringify(Buffer.from(name.slice(0, 200), 'latin1').toString());
     throw denied(`the ticket does not grant ${GRANTS_BY_RIGHT[right]?.join(' or ') ?? right} on ${shown}`);
   }

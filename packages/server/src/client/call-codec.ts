@@ -1,6 +1,6 @@
 import { decodePlain } from '@smalti/client/internal';
 import { BARRIER, type FeedSubject } from '@smalti/collections/internal/backend';
-import { type Codec, RejectCommand, SmaltiError } from '@smalti/core';
+import { type Codec, SmaltiError } from '@smalti/core';
 import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
 import {
   type KvTransaction,
@@ -47,13 +47,13 @@ export function isNodeFault(error: SmaltiError): boolean {
 export function toCallError(error: unknown): SmaltiError {
   if (error instanceof SmaltiError) return error;
   const message = error instanceof Error ? error.message : String(error);
-  return new SmaltiError('REJECTED', message, { cause: error instanceof RejectCommand ? error : undefined });
+  return new SmaltiError('REJECTED', message, { cause: error });
 }
 
 /** @throws SmaltiError `ENCODING`, like the other decoders in this file. */
 export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown {
+  if (!usesKeyspace(service)) return decodeCustom('command', service.checkedMachine.commands, bytes);
   return decodeOrThrow('command', () => {
-    if (!usesKeyspace(service)) return service.checkedMachine.commands.decode(new Uint8Array(bytes));
     const command = decodePlain(bytes) as KvCommand;
     if (command.limits !== undefined) throw new RangeError('a client may not set the limits of a command');
     return normalize(kvCommands, command);
@@ -61,11 +61,8 @@ export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown 
 }
 
 export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
-  return decodeOrThrow('query', () =>
-    usesKeyspace(service)
-      ? normalize(kvQueries, decodePlain(bytes) as KvQuery)
-      : service.checkedMachine.queries.decode(new Uint8Array(bytes)),
-  );
+  if (!usesKeyspace(service)) return decodeCustom('query', service.checkedMachine.queries, bytes);
+  return decodeOrThrow('query', () => normalize(kvQueries, decodePlain(bytes) as KvQuery));
 }
 
 /** Decodes conditions into a transaction that checks them and has no steps. */
@@ -113,11 +110,17 @@ function normalize<T>(codec: Codec<T>, value: T): T {
   return codec.decode(codec.encode(value));
 }
 
-function decodeOrThrow<T>(subject: string, decode: () => T): T {
+function decodeCustom(subject: string, codec: Codec<unknown>, bytes: Uint8Array): unknown {
+  return decodeOrThrow(subject, () => codec.decode(new Uint8Array(bytes)), true);
+}
+
+/** @param isCustom keeps the exception as the cause, which hides its text from a ticket holder. */
+function decodeOrThrow<T>(subject: string, decode: () => T, isCustom = false): T {
   try {
     return decode();
   } catch (error) {
     const text = `invalid ${subject}: ${toCallError(error).message.slice(0, MAX_REASON_LENGTH)}`;
-    throw new SmaltiError('ENCODING', text, { outcome: subject === 'command' ? 'not-applied' : 'none' });
+    const outcome = subject === 'command' ? 'not-applied' : 'none';
+    throw new SmaltiError('ENCODING', text, { outcome, cause: isCustom ? error : undefined });
   }
 }

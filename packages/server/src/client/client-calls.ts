@@ -566,7 +566,7 @@ export class ClientCalls {
         : service.checkedMachine.results.encode(result);
     } catch (error) {
       const text = `the machine's codec rejected the result: ${toCallError(error).message}`;
-      this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome }));
+      this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome, cause: error }));
       return;
     }
     this.#outbox.sendResult(id, bytes, at);

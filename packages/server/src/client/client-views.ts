@@ -24,6 +24,7 @@ import { type KvStream, kvResults, operations, textOf } from '@smalti/keyspace/i
 import type { JobPage } from '@smalti/keyspace/internal/wire';
 import { usesKeyspace } from '@smalti/node/internal';
 import { UNKNOWN_JOB_MS } from '../shares/costs.ts';
+import { resultFor } from '../shares/hidden-exceptions.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import { acceptQuery } from './accept-call.ts';
@@ -159,7 +160,7 @@ export class ClientViews {
    * @throws SmaltiError `DENIED`
    */
   checkWork(query: unknown): void {
-    if (this.#rights.hasTicket && this.#context.service.gateway.exceedsWork(query))
+    if (this.#rights.ticket !== null && this.#context.service.gateway.exceedsWork(query))
       throw new SmaltiError('DENIED', 'a ticket does not allow a read this large: read fewer values at once');
   }
 
@@ -386,7 +387,7 @@ export class ClientViews {
       this.#tenant.delay(
         countUnknownJobs('ids' in query ? query.ids : [query.dedupKey], result) * UNKNOWN_JOB_MS,
       );
-    return result;
+    return resultFor(this.#rights.ticket, query, result);
   }
 
   /**

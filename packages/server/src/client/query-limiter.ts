@@ -1,4 +1,4 @@
-import { type Clock, type Cursor, type Logger, SmaltiError } from '@smalti/core';
+import { type Clock, type Cursor, type Logger, RejectCommand, SmaltiError } from '@smalti/core';
 import {
   BEFORE_READ,
   type DefinedCall,
@@ -167,8 +167,10 @@ export class QueryLimiter {
     this.#pollConnections(clock.now());
     // A handler may have caught the error of a damaged chunk.
     this.#machine.checkReads();
-    for (const { due, outcome, ms } of attempts)
+    for (const { due, outcome, ms } of attempts) {
+      if (outcome !== null && 'error' in outcome) this.#reportException(due.query, outcome.error);
       if (this.#dueQueries.delete(due)) due.settle(outcome ?? { error: this.#reportOverrun(due.query) }, ms);
+    }
   }
 
   /** Returns null if the query has run out of time, even if its handler has caught that error. */
@@ -211,8 +213,19 @@ export class QueryLimiter {
       const why = error instanceof Error ? error.message : String(error);
       throw new SmaltiError('ENCODING', `the result codec rejected the query result: ${why}`, {
         outcome: 'none',
+        cause: error,
       });
     }
+  }
+
+  /** A ticket holder does not get the text of an exception, so the node logs the first one of each query. */
+  #reportException(query: unknown, error: unknown): void {
+    const thrown = error instanceof SmaltiError ? error.cause : error;
+    if (thrown === undefined || thrown instanceof RejectCommand) return;
+    const name = this.#isDefinedMachine ? ` ${(query as DefinedCall).name}` : '';
+    const text = `a client's query${name} has thrown an exception; further ones are not logged`;
+    if (!this.#loggedWarnings.has(text)) this.#deps.logger.warn(text, { error: thrown });
+    this.#loggedWarnings.add(text);
   }
 
   #reportOverrun(query: unknown): SmaltiError {

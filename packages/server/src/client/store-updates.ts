@@ -11,7 +11,8 @@ import {
   type TrackedQuery,
 } from '@smalti/core-internal';
 import { Fifo } from '@smalti/keyspace/internal';
-import { hideException } from '../shares/holder-privacy.ts';
+import type { Ticket } from '@smalti/node/internal';
+import { errorFor } from '../shares/hidden-exceptions.ts';
 import { isNodeFault, toCallError } from './call-codec.ts';
 import { overloaded } from './client-rights.ts';
 import {
@@ -35,7 +36,7 @@ const MAX_PIN_MS = 30_000;
 
 export interface StoreUpdatesDeps extends LiveDeps {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
-  readonly rights: { readonly hasTicket: boolean };
+  readonly rights: { readonly ticket: Ticket | null };
   isShortOfMemory(): boolean;
   /** Is called for each reply that is released before the stores show its command. */
   onHoldTimeout(): void;
@@ -329,7 +330,7 @@ export class StoreUpdates {
   /** The text of an exception is left out for a ticket holder, who must not learn that it has changed. */
   #digestOf(change: Change): string {
     if (isBytes(change)) return hashResult(change);
-    const { code, cause, message } = this.#deps.rights.hasTicket ? hideException(change) : change;
+    const { code, cause, message } = errorFor(this.#deps.rights.ticket, change);
     return `${code} ${hashOf(JSON.stringify([(cause as RejectCommand | undefined)?.reason, message]))}`;
   }
 

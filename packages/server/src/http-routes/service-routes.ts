@@ -14,7 +14,7 @@ import { sendJson } from '../http-requests/responses.ts';
 import { type Answer, CALL_PARTS, parseInput, runCall, withReason } from '../http-requests/service-calls.ts';
 import { requireService } from '../http-requests/service-requests.ts';
 import { transferMs } from '../shares/costs.ts';
-import { hideException } from '../shares/holder-privacy.ts';
+import { errorFor } from '../shares/hidden-exceptions.ts';
 import type { Shares } from '../shares/shares.ts';
 import { Tenant } from '../shares/tenant.ts';
 
@@ -58,7 +58,7 @@ export function serviceRoutes(service: NodeService, shares: Shares, maxBodyBytes
           return sendAnswer(context, tenant, answer);
         }).catch((error: unknown) => {
           if (!(error instanceof SmaltiError)) throw error;
-          throw withReason(ticket === undefined ? error : hideException(error));
+          throw withReason(errorFor(ticket, error));
         });
       }),
     );

@@ -1,4 +1,5 @@
 import type { ErrorCode, Logger } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
 import { serviceOf } from '@smalti/core-internal';
 import { Access, CALL_ERROR_CODES, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
@@ -15,6 +16,7 @@ import { serviceRoutes } from '../http-routes/service-routes.ts';
 import { sessionRoutes } from '../http-routes/session-routes.ts';
 import { statusRoutes } from '../http-routes/status-routes.ts';
 import { taskRoutes } from '../http-routes/task-routes.ts';
+import { errorFor } from '../shares/hidden-exceptions.ts';
 import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { type AdmissionLimits, admitRequests, KEYSPACE_LISTING_PATHS } from './admit-requests.ts';
@@ -68,7 +70,7 @@ export function createApp(
   };
   app.notFound((context) => refuse(context, noSuchPath()));
   app.onError((error, context) => {
-    const answer = toHttpError(error);
+    const answer = toHttpError(error instanceof SmaltiError ? errorFor(context.get('ticket'), error) : error);
     if (answer.code === 'INTERNAL') logger.error('a request failed', { path: context.req.path, error });
     return refuse(context, answer);
   });
