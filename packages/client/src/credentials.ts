@@ -52,6 +52,10 @@ export class Credentials {
     return this.#currentTicket ?? '';
   }
 
+  get hasTicket(): boolean {
+    return this.fetcher !== null || this.current !== '';
+  }
+
   get isWaiting(): boolean {
     return this.#sendPendingHello !== null;
   }

@@ -40,6 +40,7 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     (await connection.read({ query: encode(query), conditions }, consistency, { operation: query }, options))
       .answer;
   return {
+    hasTicket: link.credentials.hasTicket,
     async execute(command, options) {
       const kind = /* mark: is-renewal */ isRenewal(command) ? 'renewal' : 'write';
       const { answer } = await connection.call(

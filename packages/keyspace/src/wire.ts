@@ -82,6 +82,7 @@ export {
   type Rate,
 } from './types/jobs/queue-settings.ts';
 export {
+  type JobOrigin,
   MAX_MARKED_TRACE_BYTES,
   type ValueOrigin,
   valueOriginOf,

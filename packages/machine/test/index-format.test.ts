@@ -30,7 +30,9 @@ function open(): IndexedReplica {
   return replica;
 }
 
-/** The sample's cursors are plain. Once a step has added a secret, the replica reads them, and issues others. */
+/**
+ * The sample's cursors are plain. Once a step has added a secret, the replica reads them, and issues others.
+ */
 function expectPages(replica: IndexedReplica, hasSecret = false): void {
   for (const { read, keys, next: plain } of SAMPLE.pages) {
     const next = hasSecret && plain !== null ? expect.not.stringContaining('.') : plain;

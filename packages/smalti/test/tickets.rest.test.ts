@@ -5,6 +5,7 @@ import { Agent, createServer, request } from 'node:http';
 import { type AddressInfo, connect as connectTcp } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
@@ -58,7 +59,97 @@ async function connect(ticket: ConnectOptions['ticket']) {
   return client;
 }
 
+describe('the text of an exception', () => {
+  const SECRET = 'bob@example.com';
+  const fail = (): never => {
+    throw new Error(`row 17 belongs to ${SECRET}`);
+  };
+  const shown = (value: unknown): string => inspect(value, { depth: null });
+
+  it('of a job reaches only a holder of the grant work', async () => {
+    const name = 'schedule:imports';
+    const stop = new AbortController();
+    const running = member.schedule('imports', '0 0 1 1 *', fail, {
+      attempts: 2,
+      backoff: 0,
+      signal: stop.signal,
+    });
+    onTestFinished(() => {
+      stop.abort();
+      return running;
+    });
+    await running.stored;
+    const { id: run } = await member.runSchedule('imports');
+    await member
+      .queue(name)
+      .result(run)
+      .catch(() => {});
+    for (const grants of [{ put: [name] }, { put: [name], work: [name] }, { all: true }] as const) {
+      const client = await connect(await issue({ ...grants, batch: ['imports'] }));
+      const [queue, batch] = [client.queue(name), await client.batch('imports').open()];
+      const options = { batch, keepResultMs: 60_000, dedupUntil: { afterMs: 60_000 } };
+      const { id } = await queue.put({ scheduledAt: 0 }, { ...options, dedupKey: String(batch.run) });
+      const replies = [
+        await queue.result(id).catch((error: unknown) => error),
+        await queue.status(id),
+        await queue.status({ dedupKey: String(batch.run) }),
+        await batch.members().next(),
+      ];
+      expect(replies[1]).toMatchObject({ state: 'dead', errors: [{ attempt: 1 }] });
+      const mayRead = Object.keys(grants).join() !== 'put';
+      expect(replies.map((each) => shown(each).includes(SECRET))).toEqual(replies.map(() => mayRead));
+      expect(shown(replies[1]).includes('tickets.rest.test')).toBe(mayRead);
+    }
+  });
+
+  it('of a defined machine reaches no holder, and the node logs it', async () => {
+    const machine = defineMachine({
+      name: 'example.com/faulty',
+      state: { items: mapOf<boolean>() },
+      commands: { refuse: (_, __, { reject }) => reject('closed', 'the shop is closed'), crash: fail },
+      queries: { crash: fail },
+    });
+    const warn = vi.fn();
+    await using node = await openSmalti({
+      ...served,
+      inMemory: true,
+      machine,
+      ticketKeyFile,
+      logger: { ...logger, warn },
+    });
+    const open = (access: object) =>
+      connectSmalti(node.servers.http as string, { machine, logger, ...access });
+    await using backend = await open({ password });
+    await using holder = await open({ ticket: await issue({ commands: true, queries: true }) });
+    await expect(backend.queries.crash()).rejects.toThrow(SECRET);
+    await expect(holder.queries.crash()).rejects.toThrow(/^the call has failed with an exception/);
+    expect(shown(warn.mock.calls)).toContain(SECRET);
+    await expect(holder.commands.refuse()).rejects.toThrow('the shop is closed');
+    const error = await holder.commands
+      .crash(undefined, { timeoutMs: 500 })
+      .catch((thrown: unknown) => thrown);
+    expect(error).toBeInstanceOf(SmaltiError);
+    expect(shown([error, holder.connection])).not.toContain(SECRET);
+  });
+});
+
 describe('a client with a ticket', () => {
+  it('leaves the transformation of a value to the worker', async () => {
+    const validate = (value: unknown) =>
+      typeof value === 'string' ? { value: Number(value) } : { issues: [{ message: 'expected text' }] };
+    const options = { schema: { '~standard': { version: 1, vendor: 't', validate } } } as const;
+    const client = await connect(() => issue({ put: ['orders'] }));
+    const queue = client.queue<unknown>('orders', options);
+    await queue.put('3');
+    await client.transaction((tx) => tx.on(queue).put('4'));
+    const take = async () => {
+      const job = await member.queue('orders', options).take();
+      await job?.done();
+      return job?.value;
+    };
+    expect([await take(), await take()]).toEqual([3, 4]);
+  });
+
   it('has deduplication keys of its own', async () => {
     const grants = { put: ['reports'], work: ['reports'] };
     const queueOf = async (subject: string) =>

@@ -11,6 +11,10 @@ export interface KeyspaceClient {
    * Set if `execute` only adds the command to a transaction, whose steps share one limit on their results.
    */
   readonly isTransaction?: boolean;
+  /** In a transaction, returns the stored value of a cell or entry that it has read; otherwise null. */
+  readBefore?(key: string, member?: string): string | null;
+  /** Set for a client that has connected with a ticket, whose schemas the workers do not trust. */
+  readonly hasTicket?: boolean;
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
   /** Runs a query on the local replica. */
   peek(query: KvQuery): KvResult;

@@ -20,7 +20,14 @@ import {
   toText,
   utf8Codec,
 } from '../calls/stored-text.ts';
+import { allResolved, orElse, whenResolved } from '../calls/when-resolved.ts';
 import type { StoredKey } from './stored-key.ts';
+import {
+  type Basis,
+  findSecondTransformation,
+  type StoredForm,
+  type Transformation,
+} from './transformation.ts';
 
 /**
  * A validator for written values, from any library that implements Standard Schema
@@ -64,7 +71,10 @@ export interface ValueOptions<V> {
   /**
    * Validates each value before it is written. The schema's output is stored. The write of an invalid value
    * fails with `BAD_OPTION`. Reads are not validated, but a queue's workers
-   * [check the jobs](docs/reference/jobs.md#schemas) that no schema has checked.
+   * [check its jobs](docs/reference/schemas.md#jobs).
+   *
+   * A write that starts from a stored value, such as `update`, fails with `BAD_OPTION` if the schema would
+   * [transform a field twice](docs/reference/schemas.md#writes-that-start-from-a-stored-value).
    */
   readonly schema?: Schema<V>;
 }
@@ -89,16 +99,31 @@ const defaultCodec = jsonCodec<unknown>();
 /** Unlike `textCodec`, this decoder keeps a leading byte order mark. */
 const exactTextDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
+/** The objects that reads have returned as outputs of each schema. */
+const outputsBySchema = new WeakMap<object, WeakSet<object>>();
+/** The basis of such an object. The program may have changed it since, so its stored fields are unknown. */
+const READ_OBJECT: Basis = { value: undefined, isDerived: true };
+
+/** The remedy for a second transformation. A queue's worker would transform the stored form again. */
+const TWICE_ADVICE = {
+  collection:
+    "make this write through a handle whose schema describes the stored value, or call set with a new object that holds the schema's input",
+  queue: "pass a new object that holds the schema's input",
+};
+
 /** Validates, encodes and decodes the values of one collection. */
 export class Values<V> {
   readonly #storedKey: Pick<StoredKey, 'client' | 'where'>;
   readonly #where: string;
   readonly codec: CollectionCodec<V>;
   readonly #schema: Schema<V> | null;
+  readonly #kind: keyof typeof TWICE_ADVICE;
 
+  /** @param kind A collection stores outputs of its schema, whereas a queue also stores inputs. */
   constructor(
     at: Pick<StoredKey, 'client' | 'where'>,
     { codec = defaultCodec as Codec<V>, schema }: ValueOptions<V> = {},
+    kind: keyof typeof TWICE_ADVICE = 'collection',
   ) {
     const { where } = at;
     if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
@@ -113,15 +138,92 @@ export class Values<V> {
     this.#where = where;
     this.codec = codec;
     this.#schema = schema ?? null;
+    this.#kind = kind;
   }
 
   /**
    * Validates and encodes a value. It returns a promise only for an asynchronous schema, so that writes
    * without such a schema are sent in call order.
    *
-   * @throws SmaltiError `BAD_OPTION` if the schema rejects the value, `ENCODING` if the codec rejects it.
+   * @param basis the stored value from which the write starts, if there is one.
+   * @throws SmaltiError `BAD_OPTION` if the schema rejects the value or would transform it twice, `ENCODING`
+   * if the codec rejects it.
    */
-  toStored(value: V): string | Promise<string> {
+  toStored(value: V, basis?: Basis): string | Promise<string> {
+    if (this.#schema === null || (basis === undefined && !this.#isOutput(value)))
+      return this.#runSchema(value);
+    return whenResolved(this.transform(value, basis), ({ output }) => output.stored);
+  }
+
+  /** Returns the basis of an `update` or `compareExchange` that replaces `stored`. */
+  basisOf(stored: string | null): Basis | undefined {
+    return stored === null || !this.hasSchema
+      ? undefined
+      : { value: this.fromStored(stored), isDerived: true };
+  }
+
+  /** Returns the basis of a `set` in a transaction that has read the value. */
+  basisInTransaction(key: string, member?: string): Basis | undefined {
+    const stored = this.hasSchema ? (this.#storedKey.client.readBefore?.(key, member) ?? null) : null;
+    const basis = orElse(() => this.basisOf(stored), undefined) as Basis | undefined;
+    // An object may be replaced by a fresh input, but a plain value is read to compute the next one.
+    return basis && { value: basis.value, isDerived: typeof basis.value !== 'object' };
+  }
+
+  /** Like {@link toStored}, but also returns what the schema makes of its own output. */
+  transform(value: V, basis?: Basis): Transformation | Promise<Transformation> {
+    const from = this.#isOutput(value) ? { ...READ_OBJECT, ...basis, isDerived: true } : basis;
+    // The input is encoded first, because a schema may change its argument.
+    const input = orElse(() => this.#toForm(this.#encodeForWrite(value)), null) as StoredForm | null;
+    return whenResolved(this.#runSchema(value), (stored) => {
+      if (stored === input?.stored && dequal(input.value, value))
+        return { input, output: input, again: input };
+      const output = this.#toForm(stored);
+      const checkSubject = subjectGuard(this.#storedKey.client);
+      return whenResolved(this.tryTransform(stored), (again) => {
+        checkSubject();
+        const result = {
+          input: input ?? { stored: null, value },
+          output,
+          again: again === stored ? output : again === null ? null : this.#toForm(again),
+        };
+        if (from !== undefined) this.refuseSecondTransformation(result, from);
+        return result;
+      });
+    });
+  }
+
+  /** Returns the stored form of the schema's output for a stored value; null if the schema rejects it. */
+  tryTransform(stored: string): string | null | Promise<string | null> {
+    return orElse(() => this.#runSchema(this.#decode(stored)), null);
+  }
+
+  /** @throws SmaltiError `BAD_OPTION` */
+  refuseSecondTransformation(result: Transformation, basis: Basis, advice = TWICE_ADVICE[this.#kind]): void {
+    const path = findSecondTransformation(result, basis);
+    if (path === null) return;
+    const field = path.length === 0 ? 'it' : `its field ${path.join('.')}`;
+    const text = `a value for ${this.#where} starts from a stored one, and the schema would transform ${field} a second time: ${advice}`;
+    throw invalidValue(text, { option: 'schema', path });
+  }
+
+  /** Records that `value` is an output of the schema, so that a write of this object starts from it. */
+  noteOutput(value: V): V {
+    if (this.#schema === null || typeof value !== 'object' || value === null) return value;
+    const outputs = outputsBySchema.get(this.#schema) ?? new WeakSet();
+    outputsBySchema.set(this.#schema, outputs.add(value));
+    return value;
+  }
+
+  #isOutput(value: V): boolean {
+    return this.#schema !== null && outputsBySchema.get(this.#schema)?.has(value as object) === true;
+  }
+
+  #toForm(stored: string): StoredForm {
+    return { stored, value: this.#decode(stored) };
+  }
+
+  #runSchema(value: V): string | Promise<string> {
     if (this.#schema === null) return this.#encodeForWrite(value);
     const result = this.#schema['~standard'].validate(value);
     if (!(result instanceof Promise)) return this.#encodeForWrite(this.#unwrapValidation(result));
@@ -159,8 +261,7 @@ export class Values<V> {
 
   /** Like `toStored`, for several values in order. */
   allToStored(values: Iterable<V>): string[] | Promise<string[]> {
-    const stored = this.toArray(values).map((value) => this.toStored(value));
-    return stored.every((each) => typeof each === 'string') ? stored : Promise.all(stored);
+    return allResolved(this.toArray(values), (value) => this.toStored(value));
   }
 
   /**
@@ -296,6 +397,11 @@ export class Values<V> {
    * @throws SmaltiError `ENCODING`, for example if another program has written the value.
    */
   fromStored(stored: string, name?: string | number | (() => string)): V {
+    const value = this.#decode(stored, name);
+    return this.#kind === 'collection' ? this.noteOutput(value) : value;
+  }
+
+  #decode(stored: string, name?: string | number | (() => string)): V {
     try {
       const bytes = bytesOf(stored);
       if (this.codec === textCodec) return exactTextDecoder.decode(bytes) as V;

@@ -162,7 +162,8 @@ export class ReplicatedPriorityQueue<V> {
     checkNextGiven(this.#storedKey.where, arguments.length >= 3);
     const member = this.#storedKey.member(key);
     const call = this.#storedKey.callOf(options, EXCHANGE_OPTIONS);
-    const written = next === undefined ? null : await this.#codec.toStored(next);
+    const basis = expected === undefined ? undefined : { value: expected, isDerived: true };
+    const written = next === undefined ? null : await this.#codec.toStored(next, basis);
     for (;;) {
       const { at, value: entry, unchanged } = await this.see(key, call);
       const current = entry?.value;

@@ -12,6 +12,7 @@ import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
 import { type Condition, type Exchanged, inexactSumError, subjectGuard, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
+import type { Basis } from '../keys/transformation.ts';
 import type { Values } from '../keys/values.ts';
 import { ContentionTurn } from '../locks/contention-turn.ts';
 
@@ -98,7 +99,8 @@ export class SingleValue<V> {
     options: ReplaceOptions,
   ): Promise<Exchanged<V>> {
     const read = this.#storedKey.options(options, TTL_OPTIONS);
-    const { step, value } = await this.#buildWrite(next, this.#storedKey.ttlOf(read) ?? 'keep');
+    const basis = expected === undefined ? undefined : { value: expected, isDerived: true };
+    const { step, value } = await this.#buildWrite(next, this.#storedKey.ttlOf(read) ?? 'keep', basis);
     for (;;) {
       const { at, stored, unchanged } = await this.#address.see(pickCallOptions(read));
       const current = this.#address.decode(stored);
@@ -127,7 +129,7 @@ export class SingleValue<V> {
           const text = `${where}: the updater has modified ${this.#valueLabel} and returned undefined, which would delete it; return the new value, or leave the argument unchanged to delete it`;
           throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
         }
-        return this.#buildWrite(next, expiry) as Promise<Write<Next>>;
+        return this.#buildWrite(next, expiry, this.#codec.basisOf(stored)) as Promise<Write<Next>>;
       },
     });
   }
@@ -229,9 +231,13 @@ export class SingleValue<V> {
     return 'member' in condition ? `the value at ${JSON.stringify(toText(condition.member))}` : 'the value';
   }
 
-  async #buildWrite(next: V | undefined, expiry: number | 'keep'): Promise<Write<V | undefined>> {
+  async #buildWrite(
+    next: V | undefined,
+    expiry: number | 'keep',
+    basis: Basis | undefined,
+  ): Promise<Write<V | undefined>> {
     if (next === undefined) return { step: this.#address.remove, value: undefined };
-    const encoded = this.#codec.toStored(next);
+    const encoded = this.#codec.toStored(next, basis);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     return { step: this.#address.write(stored, 'always', expiry), value: this.#codec.fromStored(stored) };
   }

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/internal/wire';
+import { type KvQuery, type KvResult, type KvStep, OK, textOf } from '@smalti/keyspace/internal/wire';
 import { conditionsOn, viewOf } from '../backend/local-view.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
@@ -183,7 +183,7 @@ export class Attempt implements Transaction {
     }
     if (isRemoval(name) && !this.#readCollections.has(where)) throw lostItemError(what);
     const steps: KvStep[] = [];
-    const failure = Promise.resolve(call(createWriteBackend(what, steps, this.#client))).then(
+    const failure = Promise.resolve(call(createWriteBackend(what, steps, this.#client, this.read))).then(
       () => null,
       (error: unknown) => ({ error }),
     );
@@ -271,7 +271,12 @@ export class Attempt implements Transaction {
 }
 
 /** Returns a client that collects the steps of a call and returns placeholder results. */
-function createWriteBackend(what: string, steps: KvStep[], client: Backend): Backend {
+function createWriteBackend(
+  what: string,
+  steps: KvStep[],
+  client: Backend,
+  read: readonly Condition[],
+): Backend {
   const { logger, ended } = client;
   return restrictTo<RemoteBackend>(what, {
     logger,
@@ -280,6 +285,13 @@ function createWriteBackend(what: string, steps: KvStep[], client: Backend): Bac
     time: () => client.time(),
     leadMs: () => client.leadMs?.() ?? 0,
     isTransaction: true,
+    hasTicket: client.hasTicket === true,
+    readBefore(key, member) {
+      for (const each of read)
+        if ('held' in each && each.key === key && ('member' in each ? each.member : undefined) === member)
+          return each.held === null ? null : textOf(each.held);
+      return null;
+    },
     execute: async (command, options) => {
       refuseCallOptions(what, options);
       if (command.op !== 'transaction') {

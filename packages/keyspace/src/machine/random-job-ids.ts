@@ -47,7 +47,7 @@ export function withUntrustedJobs(command: KvCommand): KvCommand {
     if (!addsJobs(put)) return step;
     const trace = 'trace' in put ? put.trace : '';
     const origin = valueOriginOf(trace);
-    if (origin === 'raw') return step;
+    if (origin === 'raw' || origin === 'deferred') return step;
     const op = put.op === 'putjobs' || put.op === 'addjobs' ? 'enqueue' : put.op;
     return {
       ...ENQUEUE_DEFAULTS,

@@ -7,7 +7,6 @@ import {
   type KvResult,
   MAX_JOB_KEY_BYTES,
   MAX_LINKED_JOBS_PER_PUT,
-  type ValueOrigin,
   withValueOrigin,
 } from '@smalti/keyspace/internal/wire';
 import { badOption, readOptions } from '../../calls/option-checks.ts';
@@ -25,6 +24,7 @@ import {
   resolveJobExtras,
   resolveJobTerms,
 } from './job-options.ts';
+import type { Payloads } from './payloads.ts';
 import { checkStartWindow } from './start-window.ts';
 import type { JobTracing } from './tracing.ts';
 
@@ -61,7 +61,6 @@ export interface PutDefaults {
   /** The option as it was passed. */
   readonly backoff: JobOptions['backoff'];
   readonly tracing: JobTracing | null;
-  readonly origin: ValueOrigin;
 }
 
 /**
@@ -93,7 +92,7 @@ export function preparePut<V>(
   values: readonly V[],
   options: PutOptions<V>,
   defaults: PutDefaults,
-): (payloads: readonly string[]) => KvPlainCommand {
+): (stored: Payloads) => KvPlainCommand {
   const { where } = at;
   for (const option of ['runAt', 'debounceMs'] as const) {
     const other =
@@ -127,15 +126,15 @@ export function preparePut<V>(
     );
   warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
   const runAt = options.runAt === undefined ? null : parseRunAt(where, options.runAt);
-  const trace = withValueOrigin(defaults.tracing?.capture() ?? '', defaults.origin);
+  const trace = defaults.tracing?.capture() ?? '';
   const linked = parseLinkedFields(at, options, common.delay, runAt);
   if (linked !== null && values.length > MAX_LINKED_JOBS_PER_PUT) {
     const expected = `at most ${MAX_LINKED_JOBS_PER_PUT} with batch, after or a deadline: use several calls`;
     throw badOption(where, 'the number of values', values.length, expected);
   }
   // The node draws the random part of the ids.
-  const added = { at: runAt, replaces, trace, random: '' };
-  return (payloads) => ({
+  const added = { at: runAt, replaces, random: '' };
+  return ({ payloads, origin }) => ({
     ...(linked ?? { op: 'enqueue' }),
     ...common,
     extras,
@@ -143,6 +142,7 @@ export function preparePut<V>(
     keys,
     dedupKeys,
     payloads,
+    trace: withValueOrigin(trace, origin),
     ...added,
   });
 }

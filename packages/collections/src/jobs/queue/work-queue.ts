@@ -34,6 +34,7 @@ import {
   type WorkQueueOptions,
 } from '../model/job-options.ts';
 import type { JsonForm } from '../model/json-form.ts';
+import { toPayloads } from '../model/payloads.ts';
 import {
   type PutAllResult,
   type PutDefaults,
@@ -97,7 +98,7 @@ export class WorkQueue<V, R = unknown> {
   constructor(client: Backend, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
     this.#workers = workers;
     this.#storedKey = new StoredKey(client, 'queue', name);
-    this.#codec = new Values(this.#storedKey, options);
+    this.#codec = new Values(this.#storedKey, options, 'queue');
     const tracing =
       options.telemetry === undefined ? null : new JobTracing(this.#storedKey, options.telemetry);
     const terms = resolveJobTerms(this.#storedKey.where, options);
@@ -107,7 +108,6 @@ export class WorkQueue<V, R = unknown> {
       extras: resolveJobExtras(this.#storedKey.where, options),
       backoff: options.backoff,
       tracing,
-      origin: this.#codec.hasSchema ? 'checked' : 'raw',
     };
     this.schedules = new StoredSchedules({
       at: this.#storedKey,
@@ -146,9 +146,9 @@ export class WorkQueue<V, R = unknown> {
     const read = this.#storedKey.options(options, PUT_OPTIONS);
     const all = this.#codec.toArray(values);
     const commandOf = preparePut(this.#storedKey, all, read, this.#defaults);
-    const encoded = this.#codec.allToStored(all);
+    const encoded = toPayloads(this.#storedKey, this.#codec, all);
     const payloads = encoded instanceof Promise ? await encoded : encoded;
-    if (payloads.length === 0 && read.batch === undefined)
+    if (all.length === 0 && read.batch === undefined)
       return { ...(await this.#storedKey.nothing(pickCallOptions(read))), ids: [], duplicates: [] };
     const { result, at } = await this.#storedKey.execute(commandOf(payloads), pickCallOptions(read));
     return { at: at.index, ...parsePutResult(result) };
@@ -211,7 +211,7 @@ export class WorkQueue<V, R = unknown> {
       if (lease === undefined) return undefined;
       const job = new Job(lease, this.#codec);
       try {
-        if (check !== null) await check(job, lease);
+        await check(job, lease);
         const limitMs = lease.job.extras.timeLimitMs || this.#defaults.extras.timeLimitMs;
         if (limitMs > 0) abortAtTimeLimit(lease, limitMs);
         return job;

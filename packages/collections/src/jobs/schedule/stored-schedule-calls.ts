@@ -10,6 +10,7 @@ import {
   MAX_SCHEDULE_VALUE_BYTES,
   RANDOM_ID_BYTES,
   type StoredSchedulePage,
+  type ValueOrigin,
 } from '@smalti/keyspace/internal/wire';
 import {
   CALL_OPTIONS,
@@ -20,9 +21,9 @@ import {
 import { badOption, checkIterable, readOptions, toList } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, parseJson, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
+import { allResolved, whenResolved } from '../../calls/when-resolved.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
-import { tryDecodeValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, PRODUCER_OPTIONS, resolveJobExtras, resolveJobTerms } from '../model/job-options.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
 import { planStored } from './plans.ts';
@@ -35,6 +36,12 @@ import type {
   StoredScheduleInfo,
   StoredScheduleOptions,
 } from './schedule-types.ts';
+import {
+  decodeScheduleValue,
+  type ReadValue,
+  type ScheduleValue,
+  toScheduleValue,
+} from './schedule-values.ts';
 import { resolveTiming, TIMING_OPTIONS } from './timing.ts';
 
 /* The implementation of `StoredSchedules`, and of `runSchedule`. */
@@ -54,11 +61,12 @@ const STORED_OPTIONS: OptionNames<StoredScheduleOptions> = {
 export interface FedQueue<V> {
   readonly at: StoredKey;
   readonly values: Values<V>;
-  readonly defaults: Pick<PutDefaults, 'terms' | 'extras' | 'origin'>;
+  readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
 }
 
 type Entry<V> = StoredScheduleEntry<V, string | Interval>;
 type ScheduleToStore = Extract<KvPlainCommand, { readonly op: 'setschedules' }>['schedules'][number];
+type ParsedEntry = ScheduleToStore & ScheduleValue;
 
 export function setSchedule<V>(
   queue: FedQueue<V>,
@@ -76,38 +84,39 @@ export async function setSchedules<V>(
   options: CallOptions,
 ): Promise<Changed> {
   const { at } = queue;
-  const commands: ScheduleToStore[][] = [];
+  const given = [...checkIterable(at.where, 'the list of schedules', entries, '{ id, expression, value }')];
+  const commands: { op: 'setschedules'; name: string; schedules: ScheduleToStore[]; origin: ValueOrigin }[] =
+    [];
   let bytes = 0;
-  for (const entry of checkIterable(
-    at.where,
-    'the list of schedules',
-    entries,
-    '{ id, expression, value }',
-  )) {
-    const checked = parseEntry(queue, entry);
-    const setting = checked instanceof Promise ? await checked : checked;
-    bytes += setting.payload.length;
-    if (
-      (commands.at(-1)?.length ?? SCHEDULES_PER_COMMAND) === SCHEDULES_PER_COMMAND ||
-      bytes > BYTES_PER_COMMAND
-    ) {
-      commands.push([]);
-      bytes = setting.payload.length;
+  // An entry may have to read its schedule, so the entries of a page are parsed together.
+  for (let from = 0; from < given.length; from += SCHEDULES_PER_PAGE) {
+    const page = allResolved(given.slice(from, from + SCHEDULES_PER_PAGE), (each) =>
+      parseEntry(queue, each, options),
+    );
+    for (const { origin, ...setting } of page instanceof Promise ? await page : page) {
+      const last = commands.at(-1);
+      bytes += setting.payload.length;
+      if (
+        last?.origin === origin &&
+        last.schedules.length < SCHEDULES_PER_COMMAND &&
+        bytes <= BYTES_PER_COMMAND
+      )
+        last.schedules.push(setting);
+      else {
+        commands.push({ op: 'setschedules', name: at.key, schedules: [setting], origin });
+        bytes = setting.payload.length;
+      }
     }
-    commands.at(-1)?.push(setting);
   }
-  const { origin } = queue.defaults;
-  return await sendEach(
-    at,
-    commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules, origin })),
-    options,
-  );
+  return await sendEach(at, commands, options);
 }
 
 function parseEntry<V>(
-  { at, values, defaults }: FedQueue<V>,
+  queue: FedQueue<V>,
   entry: Entry<V>,
-): ScheduleToStore | Promise<ScheduleToStore> {
+  call: CallOptions,
+): ParsedEntry | Promise<ParsedEntry> {
+  const { at, values, defaults } = queue;
   if (typeof entry !== 'object' || entry === null)
     throw badOption(at.where, 'a schedule', entry, '{ id, expression, value }');
   const { id: givenId, expression, value, ...given } = entry;
@@ -117,8 +126,9 @@ function parseEntry<V>(
   const { text: spec, skipAfterMs } = resolveTiming(where, expression, options);
   const terms = resolveJobTerms(where, options, defaults.terms);
   const extras = resolveJobExtras(where, options, defaults.extras);
-  const withPayload = (payload: string): ScheduleToStore => {
-    if (payload.length <= MAX_SCHEDULE_VALUE_BYTES) return { id, spec, skipAfterMs, terms, extras, payload };
+  const withPayload = ({ payload, origin }: ScheduleValue): ParsedEntry => {
+    if (payload.length <= MAX_SCHEDULE_VALUE_BYTES)
+      return { id, spec, skipAfterMs, terms, extras, payload, origin };
     throw badOption(
       where,
       'the size of the value',
@@ -126,8 +136,8 @@ function parseEntry<V>(
       `at most ${MAX_SCHEDULE_VALUE_BYTES} bytes`,
     );
   };
-  const payload = values.toStored(value);
-  return payload instanceof Promise ? payload.then(withPayload) : withPayload(payload);
+  const readStored = async () => (await readPage(queue, id, 1, call)).stored.find((each) => each.id === id);
+  return whenResolved(toScheduleValue(at, values, { id, value }, readStored), withPayload);
 }
 
 export function deleteSchedules(
@@ -196,8 +206,8 @@ export async function getSchedule<V>(
   options: ReadOptions,
 ): Promise<StoredScheduleInfo<V> | undefined> {
   const stored = toStoredId(queue.at, id);
-  const { firstId, infos } = await readPage(queue, stored, 1, options);
-  return firstId === stored ? infos[0] : undefined;
+  const page = await readPage(queue, stored, 1, options);
+  return page.stored[0]?.id === stored ? page.infos[0] : undefined;
 }
 
 export async function* listSchedules<V>(
@@ -214,7 +224,7 @@ export async function* listSchedules<V>(
 /** The ids are in their stored form. */
 interface Page<V> {
   readonly infos: StoredScheduleInfo<V>[];
-  readonly firstId: string | undefined;
+  readonly stored: readonly ReadValue[];
   readonly next: string | null;
 }
 
@@ -227,17 +237,23 @@ async function readPage<V>(
   const { result } = await at.query({ op: 'storedschedules', name: at.key, from, count }, options);
   const [json = result, payloads = result] = result.kind === 'results' ? result.results : [];
   const page = parseJson<StoredSchedulePage>(json);
+  const stored = page.schedules.map(({ id, origin }, place) => ({
+    key: at.key,
+    id,
+    origin,
+    payload: valuesOf(payloads)[place] ?? '',
+  }));
   const infos = page.schedules.map((record, place) => {
     const state = toScheduleState(at.client, { ...record, next: nextOccurrenceOf(record, page) });
     return {
       id: toText(record.id),
       ...state,
-      value: tryDecodeValue(values, valuesOf(payloads)[place]),
+      value: decodeScheduleValue(values, stored[place] as ReadValue),
       paused: record.isPaused === true,
       options: toJobOptions(state, record.job),
     };
   });
-  return { infos, firstId: page.schedules[0]?.id, next: page.next };
+  return { infos, stored, next: page.next };
 }
 
 /** A stored 0 means that a job option is not set, except for the two options that accept 0. */

@@ -39,7 +39,8 @@ export class StoredSchedules<V> {
    * schedule stays paused.
    *
    * An id has up to 256 bytes, and a value up to 1 MiB. The queue's options apply as they do to `put`. A
-   * `get` followed by a `set` is not atomic, so the last `set` wins.
+   * value that `get` has returned is not transformed again. A `get` followed by a `set` is not atomic, so the
+   * last `set` wins.
    *
    * @example
    * ```ts

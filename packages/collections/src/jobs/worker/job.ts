@@ -106,7 +106,9 @@ export class Job<V> {
    * @throws SmaltiError `ENCODING` if the queue's codec cannot decode it.
    */
   get value(): V {
-    this.#decoded ??= { value: this.#codec.fromStored(this.#lease.job.value, this.id) };
+    this.#decoded ??= {
+      value: this.#codec.noteOutput(this.#codec.fromStored(this.#lease.job.value, this.id)),
+    };
     return this.#decoded.value;
   }
 

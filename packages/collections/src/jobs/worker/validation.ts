@@ -1,14 +1,16 @@
 import { SmaltiError } from '@smalti/core';
-import { decodeJobNotes, type ValueOrigin, valueOriginOf } from '@smalti/keyspace/internal/wire';
+import { decodeJobNotes, type JobOrigin, valueOriginOf } from '@smalti/keyspace/internal/wire';
 import { dequal } from 'dequal';
 import { badOption } from '../../calls/option-checks.ts';
 import { warnOnce } from '../../calls/warnings.ts';
+import { orElse, whenResolved } from '../../calls/when-resolved.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { type Schema, Values } from '../../keys/values.ts';
 import { UnrecoverableError } from '../model/job-error.ts';
 import type { Job } from './job.ts';
 import type { JobLease } from './job-lease.ts';
 
+const REJECTED = Symbol('rejected');
 const STORED_FORM_HINT =
   "A job holds the output of its producer's schema, as the codec returns it: if that differs from the input, pass a schema of the stored value to work() as validate";
 
@@ -16,28 +18,46 @@ const STORED_FORM_HINT =
  * Checks a job before its handler runs, and may replace `job.value`. It returns a promise only for an
  * asynchronous schema, so that handlers start in the order of their jobs.
  *
- * @throws UnrecoverableError if the schema rejects a value that no trusted schema has checked.
+ * @throws UnrecoverableError if the schema rejects a value whose origin is known.
  */
 export type JobCheck<V> = (job: Job<V>, lease: JobLease) => unknown;
 
 /**
- * Returns the check that the option `validate` of `work` describes; null if there is no schema.
+ * Returns the check that the option `validate` of `work` describes.
  * @throws SmaltiError `BAD_OPTION`
  */
 export function createJobCheck<V>(
   at: StoredKey,
   values: Values<V>,
   validate: boolean | Schema<unknown> | undefined,
-): JobCheck<V> | null {
+): JobCheck<V> {
   if (validate !== undefined && typeof validate !== 'boolean') {
     if (validate['~standard'] === undefined)
       throw badOption(at.where, 'validate', validate, 'true or a Standard Schema');
     const stored = new Values(at, { schema: validate as Schema<V> });
-    return (job, lease) => replaceValue(job, originOf(lease), () => stored.validated(job.value));
+    return (job, lease) => {
+      const origin = originOf(lease);
+      const asInput = () =>
+        whenResolved(transformInput(at, values, lease), (value) => stored.validated(value));
+      const parse = () => {
+        if (origin === 'deferred') return asInput();
+        if (origin !== 'raw' || job.schedule === undefined || !values.hasSchema)
+          return stored.validated(job.value);
+        // A schedule cannot record that it holds a ticket holder's input.
+        return whenResolved(
+          orElse(() => stored.validated(job.value), REJECTED),
+          (value) => (value === REJECTED ? asInput() : (value as V)),
+        );
+      };
+      return replaceValue(job, values, origin, parse);
+    };
   }
   if (validate === true && !values.hasSchema)
     throw badOption(at.where, 'schema', undefined, 'an option of the queue if validate is true');
-  if (!values.hasSchema) return null;
+  if (!values.hasSchema)
+    return (_, lease) => {
+      if (originOf(lease) === 'deferred') throw missingSchemaError(at);
+    };
   if (validate === false) {
     const expected =
       "omitted, because the queue's schema checks the jobs that no schema has checked; or pass a schema of the stored value";
@@ -45,9 +65,12 @@ export function createJobCheck<V>(
   }
   return (job, lease) => {
     const origin = originOf(lease);
-    if (origin === 'raw') return replaceValue(job, origin, () => values.validated(job.value));
+    if (origin === 'raw' || origin === 'deferred')
+      return replaceValue(job, values, origin, () => values.validated(job.value));
     if (origin === 'claimed' || origin === 'untrusted')
-      return replaceValue(job, origin, () => checkUntrusted(at, values, job.value, origin === 'claimed'));
+      return replaceValue(job, values, origin, () =>
+        checkUntrusted(at, values, job.value, origin === 'claimed'),
+      );
     // The output is dropped, because `put` has already applied the schema's transformations.
     if (validate === true) return values.validated(job.value, STORED_FORM_HINT);
     if (origin === null) void warnOfMismatch(at, values, job);
@@ -55,20 +78,31 @@ export function createJobCheck<V>(
   };
 }
 
-/** Calls `next` at once unless `value` is a promise. */
-export function whenResolved<T, Next>(
-  value: T | Promise<T>,
-  next: (value: T) => Next | Promise<Next>,
-): Next | Promise<Next> {
-  return value instanceof Promise ? value.then(next) : next(value);
-}
-
-function originOf({ job }: JobLease): ValueOrigin | null {
+function originOf({ job }: JobLease): JobOrigin | null {
   return valueOriginOf(decodeJobNotes(job.notes).trace);
 }
 
-function replaceValue<V>(job: Job<V>, origin: ValueOrigin | null, parse: () => V | Promise<V>): unknown {
-  const replace = (value: V) => void Object.defineProperty(job, 'value', { value });
+/** Returns the value that the job would hold if its producer had transformed it. */
+function transformInput<V>(at: StoredKey, values: Values<V>, { job, id }: JobLease): V | Promise<V> {
+  if (!values.hasSchema) throw missingSchemaError(at);
+  return whenResolved(values.toStored(values.fromStored(job.value, id)), (stored) =>
+    values.fromStored(stored),
+  );
+}
+
+function missingSchemaError({ where }: StoredKey): UnrecoverableError {
+  return new UnrecoverableError(
+    `${where}: the job holds a ticket holder's input, which the worker must transform: open the worker's queue with the producer's schema, and requeue the job`,
+  );
+}
+
+function replaceValue<V>(
+  job: Job<V>,
+  values: Values<V>,
+  origin: JobOrigin | null,
+  parse: () => V | Promise<V>,
+): unknown {
+  const replace = (value: V) => void Object.defineProperty(job, 'value', { value: values.noteOutput(value) });
   const fail = (error: unknown): never => {
     // A schema that throws, as when its lookup fails, may succeed in the next attempt.
     const isMismatch = error instanceof SmaltiError && error.details.issues !== undefined;

@@ -4,6 +4,7 @@ import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/inter
 import { badOption, checkFunction, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
+import { whenResolved } from '../../calls/when-resolved.ts';
 import type { Schema, Values } from '../../keys/values.ts';
 import { abortEvent, continuous, Notifier, waitForAny } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
@@ -24,7 +25,7 @@ import { retryDelayMs } from './retry-delay.ts';
 import { Slots } from './slots.ts';
 import type { Taker } from './taker.ts';
 import { withinTimeLimit } from './time-limit.ts';
-import { type JobCheck, whenResolved } from './validation.ts';
+import type { JobCheck } from './validation.ts';
 
 /**
  * The options of a worker. If queue limits are given, the worker stores them in the group before it takes its
@@ -52,14 +53,13 @@ export interface WorkOptions extends QueueLimits {
    */
   readonly onTimeLimit?: 'wait' | 'abandon';
   /**
-   * By default, the queue's `schema` checks
-   * [the jobs that no schema has checked](docs/reference/jobs.md#schemas), and a job that fails moves to the
-   * dead-letter queue. With `true`, it also checks all other jobs, whose attempts then fail before the
-   * handler runs. `false` is refused if the queue has a schema.
+   * By default, the queue's `schema` runs on [every job that holds an input](docs/reference/schemas.md#jobs),
+   * and a job that fails moves to the dead-letter queue. With `true`, it also checks the jobs that hold an
+   * output, whose attempts then fail before the handler runs. `false` is refused if the queue has a schema.
    *
-   * A job's stored value is the output of the producer's schema. If that schema transforms its input, you can
-   * pass a schema of the stored value here. It checks every job in place of the queue's schema, and
-   * `job.value` is its output.
+   * A schema that you pass here describes the value that the handler gets. It checks every job in place of
+   * the queue's schema, and `job.value` is its output. Use it if the queue's schema must not run again later,
+   * for example because it reads the clock. The input of a ticket holder passes the queue's schema first.
    */
   readonly validate?: boolean | Schema<unknown>;
 }
@@ -119,7 +119,7 @@ export class Worker<V> {
   readonly #codec: Values<V>;
   readonly #process: ProcessWorkers;
   readonly #handler: Work<V>;
-  readonly #check: JobCheck<V> | null;
+  readonly #check: JobCheck<V>;
   readonly #slots: Slots;
   readonly #retryMs: WorkOptions['retryMs'];
   readonly #abandonsHandlers: boolean;
@@ -145,7 +145,7 @@ export class Worker<V> {
       readonly signal: AbortSignal;
       readonly defaults: JobExtras;
       readonly tracing: JobTracing | null;
-      readonly check: JobCheck<V> | null;
+      readonly check: JobCheck<V>;
     },
   ) {
     this.#taker = taker;
@@ -290,7 +290,7 @@ export class Worker<V> {
     const { timedOut } = this.#process.shutdown;
     const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
     const job = new Job(lease, this.#codec);
-    const run = (): unknown => whenResolved(this.#check?.(job, lease), () => this.#handler(job));
+    const run = (): unknown => whenResolved(this.#check(job, lease), () => this.#handler(job));
     let isAbandoned = false;
     const abandon = (ended: Promise<void>): void => {
       isAbandoned = true;

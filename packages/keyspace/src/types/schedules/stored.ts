@@ -390,7 +390,7 @@ const storedschedules = defineQuery({
         next = id;
         break;
       }
-      const { header, payload } = decodeTemplate(queue.part('templates').text(id) ?? '');
+      const { header, payload, origin } = decodeTemplate(queue.part('templates').text(id) ?? '');
       const stored: StoredScheduleRecord = JSON.parse(textOf(item));
       // A paused schedule has no next occurrence, although its record keeps the last one computed.
       const shown = stored.isPaused ? { ...stored, next: null, changedAt: undefined } : stored;
@@ -399,6 +399,7 @@ const storedschedules = defineQuery({
         ...shown,
         runs: queue.runs.recent(id),
         job: { ...header.terms, ...header.extras },
+        origin: origin ?? undefined,
       });
       payloads.push(payload);
       bytes += payload.length + textOf(item).length + (queue.part('runs').text(id)?.length ?? 0);

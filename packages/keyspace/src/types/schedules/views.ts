@@ -1,4 +1,5 @@
 import type { JobExtras, JobTerms } from '../jobs/job-options.ts';
+import type { ValueOrigin } from '../jobs/value-origin.ts';
 
 /*
  * The records of schedules, and the rules that the machine shares with the processes that compute
@@ -117,6 +118,8 @@ export interface StoredSchedulePage {
   readonly schedules: readonly (StoredScheduleRecord & {
     readonly id: string;
     readonly job: JobTerms & JobExtras;
+    /** Absent if the schedule has none, or if the node does not report it. */
+    readonly origin?: ValueOrigin | undefined;
   })[];
   /** The id at which the next page starts; null after the last. */
   readonly next: string | null;
