@@ -31,8 +31,8 @@ function mayReadException(caller: Caller, thrower: Thrower): boolean {
 export function errorFor(caller: Caller, error: SmaltiError): SmaltiError {
   if (mayReadException(caller, 'node') || !quotesException(error)) return error;
   const { code, outcome, retryable, cause } = error;
-  const text =
-    'the call has failed with an exception, whose text a ticket holder may not read: see the logs of the nodes';
+  const what = cause instanceof RejectCommand ? 'the service threw' : 'the call has failed with';
+  const text = `${what} an exception, whose text a ticket holder may not read: see the logs of the nodes`;
   const rejection = cause instanceof RejectCommand ? new RejectCommand(cause.reason, text) : undefined;
   return new SmaltiError(code, text, { outcome, retryable, cause: rejection });
 }
