@@ -45,6 +45,41 @@ describe('a value that a unique index cannot compare', () => {
   });
 });
 
+describe('a unique path through an array', () => {
+  const uniqueAt = (path: string) => cardService((map) => map.unique('byPath', [path]));
+
+  it.each([
+    ['emails.0', { emails: ['a'] }],
+    ['contacts.email', { contacts: [{ phone: 1 }, { email: 'a' }] }],
+    ['contacts.0.émail', { contacts: [{ émail: 'a' }] }],
+    ['teams.members.email', { teams: { members: [[{ email: 'a' }]] } }],
+    ['emails.length', { emails: [] }],
+  ])('is refused if %s selects a value', (path, row) => {
+    const replica = new IndexedReplica(uniqueAt(path));
+    expect(replica.write(['a', row])).toBe('exception');
+    expect(lastMessageOf(replica)).toContain(`the field ${path} of cards is inside an array`);
+  });
+
+  it.each([
+    ['emails.0', { emails: [] }],
+    ['emails.1', { emails: ['a'] }],
+    ['contacts.email', { contacts: [{ phone: 1 }, { email: null }] }],
+    ['owner.id', { owner: ['ada', 'bob'] }],
+  ])('counts as a missing field if %s selects none', (path, row) =>
+    expect(new IndexedReplica(uniqueAt(path)).write(['a', row], ['b', row])).toBeUndefined(),
+  );
+
+  it('lets a stored row change, except for the selected values', () => {
+    const older = new IndexedReplica(plain);
+    older.write(['a', { contacts: [{ email: 'a' }] }]);
+    const replica = older.successor(uniqueAt('contacts.email'));
+    replica.build();
+    expect(replica.write(['a', { contacts: [{ phone: 1, email: 'a' }, {}], title: 't' }])).toBeUndefined();
+    expect(replica.write(['a', { contacts: [{ email: 'b' }] }])).toBe('exception');
+    expect(replica.write(['a', { contacts: [] }])).toBeUndefined();
+  });
+});
+
 describe('a duplicate', () => {
   const MESSAGE = 'another row of cards has the same tenant and code';
 

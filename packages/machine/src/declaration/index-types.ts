@@ -74,7 +74,8 @@ export interface IndexableMap<V, Indexes = unknown> extends MapDeclaration<V> {
    * Works like {@link index}. In addition, a command is rejected with the reason `duplicate` if it leaves two
    * rows with the same values. A row in which one of the fields is null or missing conflicts with no other.
    * A command that gives a field bytes, an array, an object, `NaN` or an invalid date is rejected with
-   * `exception`, because the index cannot compare those.
+   * `exception`, because the index cannot compare those. So is one that puts a field inside an array, as for
+   * the paths `emails.0` and `contacts.email`.
    */
   unique<Name extends string, const Fields extends readonly [FieldOf<V>, ...FieldOf<V>[]]>(
     name: Name,

@@ -4,7 +4,7 @@
 // because `smalti dump` decodes every key. Checkpoints and cursors hold this encoding, so it must never
 // change.
 import { pathOf } from '../declaration/map-declarations.ts';
-import { encodeText } from '../values/binary-string.ts';
+import { decodeText, encodeText } from '../values/binary-string.ts';
 import { decodeStored, encodeStored } from '../values/value-codec.ts';
 import { Tag } from '../values/value-format.ts';
 
@@ -50,7 +50,9 @@ export function hasAllValues(stored: string, fields: readonly Field[]): boolean 
  */
 export function classify(stored: string, { path }: Field) {
   const reader = new StoredReader(stored);
-  switch (reader.seek(path) ? reader.byte() : Tag.undefined) {
+  if (!reader.seek(path))
+    return valuesInArray(stored, reader, path).length > 0 ? 'inside an array' : 'absent';
+  switch (reader.byte()) {
     case Tag.undefined:
     case Tag.null:
       return 'absent';
@@ -72,7 +74,24 @@ export function classify(stored: string, { path }: Field) {
 /** Returns the stored form of a field with sorted keys, so that it is the same for equal values. */
 export function canonicalField(stored: string, { path }: Field): string {
   const reader = new StoredReader(stored);
-  return encodeStored(reader.seek(path) ? decodeStored(reader.value()) : undefined);
+  return encodeStored(reader.seek(path) ? decodeStored(reader.value()) : valuesInArray(stored, reader, path));
+}
+
+/**
+ * Returns the values that a path would select if it could enter arrays, as `emails.0` and `contacts.email` do
+ * in MongoDB. An index cannot, and takes such a field for missing.
+ * @param reader has failed to seek the path.
+ */
+function valuesInArray(stored: string, reader: StoredReader, path: readonly string[]): unknown[] {
+  return reader.hasMetArray ? selectValues(decodeStored(stored), path.map(decodeText)) : [];
+}
+
+function selectValues(value: unknown, path: readonly string[]): unknown[] {
+  const [name, ...rest] = path;
+  if (name === undefined) return value === undefined || value === null ? [] : [value];
+  if (typeof value !== 'object' || value === null) return [];
+  if (Object.hasOwn(value, name)) return selectValues(Reflect.get(value, name), rest);
+  return Array.isArray(value) ? value.flatMap((each) => selectValues(each, path)) : [];
 }
 
 /** Returns the bytes of a field that is a string, the hex digits of a bigint, and otherwise 0. */
@@ -163,6 +182,8 @@ function invert(bytes: string, mask: number): string {
 
 /** Finds one field in a stored value without decoding the others. */
 class StoredReader {
+  /** True if {@link seek} has ended at an array. */
+  hasMetArray = false;
   readonly #stored: string;
   #offset = 0;
 
@@ -201,7 +222,9 @@ class StoredReader {
   }
 
   #enter(name: string): boolean {
-    if (this.byte() !== Tag.object) return false;
+    const tag = this.byte();
+    this.hasMetArray = tag === Tag.array;
+    if (tag !== Tag.object) return false;
     for (let left = this.#varint(); left > 0; left--) {
       const length = this.#varint();
       const isFound = length === name.length && this.#stored.startsWith(name, this.#offset);
