@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Actions, runBackup, runDump, runProgram, runRestore } from '@smalti/cli/internal';
+import { type Actions, runBackup, runDump, runProgram, runRecover, runRestore } from '@smalti/cli/internal';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { defineMachine, defineService, mapOf, openSmalti } from '../src/index.ts';
 
@@ -51,6 +51,7 @@ async function smalti(args: string[], config = {}): Promise<string> {
     backup: (settings) => runBackup(settings, output),
     dump: (settings) => runDump({ ...settings, ...config }, output),
     restore: (settings, keys) => runRestore({ ...settings, ...config }, keys, output),
+    recover: (settings, keys) => runRecover({ ...settings, ...config }, keys, output, null),
   };
   if ((await runProgram(args, actions as Actions, output)) !== 0) throw new Error(printed.error);
   return printed.out;
@@ -129,12 +130,45 @@ it.each([false, true])(
   },
 );
 
+it.each([
+  ['--hold-tasks', [1]],
+  ['--run-tasks', []],
+])('recovers a due task only with a flag such as %s', async (flag, notes) => {
+  const [old, data, keyFile, key] = [newPath(), newPath(), newPath(), '6f1c0b7e94d2a85337e0c4b9a1f86d52'];
+  writeFileSync(keyFile, key, { mode: 0o600 });
+  const open = (at: string) => openSmalti({ ...options, machine: service, data: at, key, id: 'n1' });
+  const first = await open(old);
+  await first.commands.set(['a', 1]);
+  await first.commands.purgeIn(3_600_000);
+  await first.close();
+  const { now } = Date;
+  const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 7_200_000);
+  onTestFinished(() => clock.mockRestore());
+  const node = ['--id', 'n1', '--key-file', keyFile, '--listen', '127.0.0.1:1', '--data', data, '--json'];
+  const recover = async (...flags: string[]) =>
+    JSON.parse(await smalti(['recover', old, ...node, ...flags], { machine: service }));
+  const { words } = await recover('--dry-run');
+  await expect(recover('--yes', words)).rejects.toThrow(/purge: 1.*--hold-tasks.*--run-tasks/);
+  expect([existsSync(data), (await recover('--dry-run')).words]).toEqual([false, words]);
+  const { tasks } = await recover('--yes', words, flag);
+  expect(tasks).toMatchObject({ isHeld: flag === '--hold-tasks', due: [{ name: 'purge' }] });
+  await using recovered = await open(data);
+  if (tasks.isHeld) await expect(recovered.scheduled.runNow('nightly')).rejects.toThrow('on hold');
+  else await recovered.scheduled.runNow('nightly');
+  await vi.waitFor(async () => expect(await recovered.queries.all()).toEqual(notes), 10_000);
+});
+
 it.each(Object.entries({ archive, backup, dumpFile }))(
-  'names and holds a due task from the %s',
+  'refuses or holds a due task from the %s',
   async (_, source) => {
     const { now } = Date;
     const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 7_200_000);
     onTestFinished(() => clock.mockRestore());
+    const data = newPath();
+    await expect(smalti(['restore', source, '--data', data], { machine: service })).rejects.toThrow(
+      /purge: 1.*--hold-tasks.*--run-tasks/,
+    );
+    expect(existsSync(data)).toBe(false);
     const { report, node } = await restore([source, '--hold-tasks']);
     expect(report.tasks).toEqual({
       isHeld: true,

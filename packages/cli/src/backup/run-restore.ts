@@ -31,11 +31,11 @@ import {
 import { rootOfDump, storeRows } from '../dump/dump-checkpoint.ts';
 import { DumpReader } from '../dump/dump-reader.ts';
 import { indexStampFor } from '../dump/index-stamp.ts';
+import { checkHoldFlag, DueTasksError, inspectTasks, showTasks } from '../dump/restored-tasks.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { type ProgressCallback, withProgress } from '../terminal/progress.ts';
 import { ArchiveSource, signal } from './archive-source.ts';
-import { checkHoldFlag, inspectTasks, showTasks } from './restored-tasks.ts';
 
 /** A smaller calendar offset of the old cluster's time is gone before the new cluster has started. */
 const CLOCK_TOLERANCE_MS = 1_000;
@@ -74,6 +74,7 @@ interface RestoreJob {
  * is complete. Returns the exit code.
  * @param watchInterrupts is called before a dump is stored. An interrupt, like any failure of a dump, removes
  * what the command has created.
+ * @throws UsageError if tasks are due, and no flag decides on them.
  * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or
  * the backup belongs to another state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.
  */
@@ -113,13 +114,13 @@ export async function runRestore(
     },
   };
   let restored: RestoreResult;
-  let isUnfinishedDump = false;
+  let discards = false;
   try {
     try {
       restored = await withProgress('restoring', json ? null : output, async (progress) => {
         if (source instanceof ArchiveSource) return await restoreArchive(job, source, progress);
         if (await isBackup(source)) return await restoreFile(job, source, progress);
-        isUnfinishedDump = true;
+        discards = true;
         return await restoreDump(job, source, progress, watchInterrupts);
       });
     } finally {
@@ -127,17 +128,18 @@ export async function runRestore(
       for (const each of begun) await each.close();
     }
     await finishRestore(data);
-    isUnfinishedDump = false;
+    discards = false;
     const { cluster } = restored.node.founder;
     await auditCreation(data, settings.id, {
       order: 'restore',
       detail: `restore ${name} as cluster ${cluster}`,
     });
+  } catch (error) {
+    discards ||= error instanceof DueTasksError;
+    throw error;
   } finally {
     for (const { release, discard } of held)
-      await (isUnfinishedDump
-        ? discard().catch((error) => warn(`cannot empty ${data}: ${error}`))
-        : release());
+      await (discards ? discard().catch((error) => warn(`cannot empty ${data}: ${error}`)) : release());
   }
   const fromArchive = source instanceof ArchiveSource ? file : undefined;
   printResult({ ...named, fromArchive }, restored, output);
@@ -259,13 +261,14 @@ async function writeLog(
       };
       await appendArchived(log, node.founder.cluster, entries, nodeHasher);
     }
-    const { summary, hold } = await inspectTasks(settings, target, log, warn);
+    const stores = { log, checkpoints: node.store };
+    const { summary, hold } = await inspectTasks(settings, stores, node.founder.cluster, warn);
     tasks = summary;
     const stamp = isDump
       ? null
       : await indexStampFor(
           {
-            stores: { log, checkpoints: node.store },
+            stores,
             cluster: node.founder.cluster,
             signature: old.machine.signature,
             old: { cluster: old.cluster, checkpointTerm: old.anchor.term },

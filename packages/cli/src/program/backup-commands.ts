@@ -64,7 +64,6 @@ export function addBackupCommands(program: Command, run: RunBackupCommand): void
     '--group <id>',
     'create the new log under this group id, as a program with composeNode needs; smalti verify shows the id in the backup. No --key-file is needed',
   );
-  restore.option('--hold-tasks', 'run no scheduled task of the restored service until smalti release-tasks');
   addSelectorFlags(addNewNodeFlags(restore));
   const recover = define(
     'recover',
@@ -155,5 +154,7 @@ function addNewNodeFlags(command: Command): Command {
     .option('--listen <host:port>', 'the address for peer connections, as in smalti node')
     .option('--advertise <host:port>', 'the address that peers connect to (default: the --listen address)')
     .option('--key-file <file>', "file with the new group's key: a line of 16 bytes or more")
-    .option('--network <name>', 'nodes connect only to nodes with the same network name (default: smalti)');
+    .option('--network <name>', 'nodes connect only to nodes with the same network name (default: smalti)')
+    .option('--hold-tasks', 'run no scheduled task of the service until smalti release-tasks')
+    .option('--run-tasks', 'let the due tasks of the service run as soon as the node starts');
 }

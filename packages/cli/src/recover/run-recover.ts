@@ -1,5 +1,6 @@
 import { isAbsolute, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline/promises';
+import type { TaskSummary } from '@smalti/machine/internal/offline';
 import {
   auditCreation,
   declaredMachine,
@@ -12,10 +13,11 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
-import { bootstrapFromSurvivor, inspectSurvivor, type SurvivingReplica } from '@smalti/raft';
+import { bootstrapFromSurvivor, type Founder, inspectSurvivor, type SurvivingReplica } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
 import { REPEATED_INDEXES_NOTICE, startInstructions } from '../data-directory/start-instructions.ts';
 import { indexStampFor } from '../dump/index-stamp.ts';
+import { checkHoldFlag, DueTasksError, inspectTasks, showTasks } from '../dump/restored-tasks.ts';
 import type { NewNodeLocation, RecoverSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { buildFindings, type Findings, showFindings } from './findings.ts';
@@ -29,8 +31,9 @@ export type Prompt = ((question: string) => Promise<string>) | null;
  * Creates the first node of a new cluster from one node's data, after showing the possible data loss and
  * getting confirmation. The old directory is unchanged, except for a file that prevents nodes from starting
  * in it. Returns the exit code.
- * @throws UsageError if the confirmation is missing or wrong; SmaltiError `ALREADY_BORN` if a member is
- * running, `STORAGE_*`. The command can then be run again, because the old directory still has all its data.
+ * @throws UsageError if the confirmation is missing or wrong, or tasks are due and no flag decides on them;
+ * SmaltiError `ALREADY_BORN` if a member is running, `STORAGE_*`. The command can then be run again, because
+ * the old directory still has all its data.
  */
 export async function runRecover(
   settings: RecoverSettings,
@@ -41,6 +44,7 @@ export async function runRecover(
   const { data, into, json } = settings;
   if (warning !== null) output.error(`${settings.keyFile}: ${warning}\n`);
   if (into !== null) {
+    await checkHoldFlag(settings);
     await refuseNestedDirectories(data, into.data);
     await refuseUsed(into.data);
   }
@@ -62,9 +66,12 @@ export async function runRecover(
     await requireConfirmation(settings, findings, ask);
     // Check again, because the user may have taken a long time to confirm.
     refuseRunning(await call(), survivor, old.identity);
-    const { founder } = await makeNode(settings, into, keys, old, survivor, warn);
-    if (json) output.out(`${JSON.stringify({ ...findings, new: { ...into, ...founder } }, null, 2)}\n`);
-    else output.out(describeNextSteps(settings, findings, { ...into, cluster: founder.cluster }));
+    const { founder, tasks } = await makeNode(settings, into, keys, old, survivor, warn);
+    const facts = { ...findings, new: { ...into, ...founder }, ...(tasks && { tasks }) };
+    const steps = describeNextSteps(settings, findings, { ...into, cluster: founder.cluster });
+    output.out(
+      json ? `${JSON.stringify(facts, null, 2)}\n` : steps + (tasks === null ? '' : showTasks(tasks)),
+    );
     return ExitCode.done;
   } finally {
     await old.close();
@@ -117,15 +124,19 @@ async function makeNode(
   old: SurvivingNode,
   survivor: SurvivingReplica,
   warn: (message: string) => void,
-): Promise<NewNode> {
+): Promise<{ readonly founder: Founder; readonly tasks: TaskSummary | null }> {
   const { data: from, id } = settings;
   const { node, directory } = await NewNode.begin({ ...settings, data, address }, keys, warn);
+  let tasks: TaskSummary | null = null;
+  let discards = false;
   try {
     try {
       const origin = { cluster: survivor.cluster, index: survivor.last.index, history: null };
       await node.writeLog(origin, survivor.time, async (log) => {
         const stores = { log, checkpoints: node.store };
         await bootstrapFromSurvivor(old, survivor, node.founder, stores, nodeHasher);
+        const { summary, hold } = await inspectTasks(settings, stores, node.founder.cluster, warn);
+        tasks = summary;
         const stamp = await indexStampFor(
           {
             stores,
@@ -135,7 +146,7 @@ async function makeNode(
           },
           warn,
         );
-        return { commands: stamp === null ? [] : [stamp] };
+        return { commands: [hold, stamp].filter((command) => command !== null) };
       });
     } finally {
       await node.close();
@@ -146,9 +157,14 @@ async function makeNode(
     await finishRestore(data);
     const detail = `abandon the cluster of ${from}, and recover its data as cluster ${node.founder.cluster}`;
     await auditCreation(data, id, { order: 'recover', detail });
-    return node;
+    return { founder: node.founder, tasks };
+  } catch (error) {
+    discards = error instanceof DueTasksError;
+    throw error;
   } finally {
-    await directory.release();
+    await (discards
+      ? directory.discard().catch((error) => warn(`cannot empty ${data}: ${error}`))
+      : directory.release());
   }
 }
 

@@ -102,8 +102,16 @@ export interface ForgetSettings extends Pick<BackupSource, 'file' | 'archive'> {
   readonly json: boolean;
 }
 
+/** Decides on the due tasks of a restored or recovered service. At most one member is true. */
+export interface TaskChoice {
+  /** True if the service must run no task until an operator releases the hold. */
+  readonly holdTasks?: boolean;
+  /** True if the due tasks may run as soon as the node starts. */
+  readonly runTasks?: boolean;
+}
+
 /** The validated settings of `smalti restore`. */
-export interface RestoreSettings extends NodeConfig, BackupSource {
+export interface RestoreSettings extends NodeConfig, BackupSource, TaskChoice {
   readonly data: string;
   readonly id: string;
   /** The address that the new node will listen on; empty for a program without a peer port. */
@@ -118,8 +126,6 @@ export interface RestoreSettings extends NodeConfig, BackupSource {
   readonly keyFile: string;
   /** The id of the new group. Default: the id that `openSmalti` and `smalti node` derive from the key. */
   readonly group?: GroupId;
-  /** True if the restored service must run no task until an operator releases the hold. */
-  readonly holdTasks?: boolean;
   readonly usual?: ConfiguredSettings;
   readonly json: boolean;
 }
@@ -136,7 +142,7 @@ export interface NewNodeLocation {
 }
 
 /** The validated settings of `smalti recover`. */
-export interface RecoverSettings extends NodeConfig {
+export interface RecoverSettings extends NodeConfig, TaskChoice {
   /** The directory of the surviving node. */
   readonly data: string;
   /** The id of the surviving node. The new node gets the same id. */
@@ -223,7 +229,7 @@ export function restoreSettings(file: string | undefined, flags: Flags): Restore
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     ...parseIdentity(flags),
     ...(flags.group !== undefined && { group: checked('--group', flags.group, checks.groupId) }),
-    ...(readFlag(flags, 'hold-tasks', checks.flag, false) && { holdTasks: true }),
+    ...parseTaskChoice(flags),
     ...pickConfiguredSettings(flags),
     ...pickNodeConfig(flags),
     network: readFlag(flags, 'network', checks.networkId, 'smalti'),
@@ -245,8 +251,17 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
     group: readFlag<GroupId | null>(flags, 'group', checks.groupId, null),
     into: readFlag(flags, 'dry-run', checks.flag, false) ? null : parseLocation(flags),
     yes: readFlag<string | null>(flags, 'yes', checks.text, null),
+    ...parseTaskChoice(flags),
     json: readFlag(flags, 'json', checks.flag, false),
   };
+}
+
+function parseTaskChoice(flags: Flags): TaskChoice {
+  const holdTasks = readFlag(flags, 'hold-tasks', checks.flag, false);
+  const runTasks = readFlag(flags, 'run-tasks', checks.flag, false);
+  if (holdTasks && runTasks)
+    throw new UsageError('--run-tasks', undefined, 'cannot be combined with --hold-tasks; give one of them');
+  return { ...(holdTasks && { holdTasks }), ...(runTasks && { runTasks }) };
 }
 
 /** @throws UsageError. */

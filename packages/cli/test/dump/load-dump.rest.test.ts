@@ -180,6 +180,7 @@ describe('smalti restore of a dump', () => {
     data: join(folder, 'new', 'data'),
     file: '-',
     json: false,
+    runTasks: true,
     machine: defineService(declaration),
   });
 
@@ -269,10 +270,27 @@ describe('smalti restore of a dump', () => {
     expect(JSON.parse(dump.split('\n')[0] as string)).toMatchObject({ format: 2, activation: 6 });
   });
 
-  it('names the due tasks and the hold', async () => {
-    expect(await restore(SAMPLE)).toMatch(
-      /index 912.*tasks are due.*purge: 1 \("nightly"\).*empty the data directory.*--hold-tasks/s,
+  it('refuses due tasks without a flag, and leaves nothing behind', async () => {
+    await expect(restore(SAMPLE, { runTasks: false })).rejects.toThrow(
+      /tasks are due.*purge: 1 \("nightly"\).*--hold-tasks.*--run-tasks/s,
     );
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  it('names the due tasks that may run', async () => {
+    expect(await restore(SAMPLE)).toMatch(/index 912.*tasks are due, and run.*purge: 1 \("nightly"\)/s);
+  });
+
+  it('needs no flag without a due task', async () => {
+    expect(await restore(dumpOf([1]), { runTasks: false })).toContain('created n1');
+  });
+
+  it('needs no flag for due tasks that are on hold', async () => {
+    const held = SAMPLE.replace('{"map":"@tasks"', '{"map":"@hold","key":"","value":[1]}\n$&').replace(
+      '"counts":{',
+      '$&"@hold":1,',
+    );
+    expect(await restore(held, { runTasks: false })).toMatch(/purge: 1.*release-tasks/s);
   });
 
   it('dates the hold from the restore', async () => {
@@ -287,11 +305,13 @@ describe('smalti restore of a dump', () => {
     expect(await restore(SAMPLE.replace('1700000000000', '1700000000'))).toMatch(/in seconds.*created n1/s);
   });
 
-  it('only warns if the tasks cannot be read', async () => {
-    vi.spyOn(RowSorter.prototype, 'close').mockRejectedValueOnce(new Error('EIO'));
-    expect(await restore(SAMPLE)).toMatch(
-      /cannot read the restored tasks \(EIO\).*--hold-tasks.*created n1/s,
+  it('needs a flag if the tasks cannot be read', async () => {
+    const close = vi.spyOn(RowSorter.prototype, 'close').mockRejectedValueOnce(new Error('EIO'));
+    await expect(restore(SAMPLE, { runTasks: false })).rejects.toThrow(
+      /cannot be read \(EIO\).*--hold-tasks/,
     );
+    close.mockRejectedValueOnce(new Error('EIO'));
+    expect(await restore(SAMPLE)).toMatch(/cannot be read \(EIO\).*created n1/s);
   });
 
   it('never advises against the hold if the tasks cannot be read', async () => {

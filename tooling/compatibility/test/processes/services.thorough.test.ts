@@ -42,7 +42,7 @@ describe.each(RELEASES.filter(hasVersion7))('a service of $version', (release) =
         expect((await run(PROGRAM, ['verify', source], {})).out.match(/format \d/g)).toEqual(['format 2']);
         const { code, error } = await run(
           PROGRAM,
-          ['restore', source, '--data', data, '--config', CONFIG],
+          ['restore', source, '--data', data, '--config', CONFIG, '--run-tasks'],
           {},
         );
         expect(code, error).toBe(0);

@@ -434,7 +434,7 @@ describe.each(SAMPLED_RELEASES.filter(hasDumps))('held and repeating tasks of $v
     ['chores-archive', 'log'],
   ] as const)('are restored from %s', async (name, place) => {
     const [data, config] = [at(`from-${name}`), join(LIBRARY_0_7.today.path, '..', 'service.ts')];
-    await smalti('restore', at(name), '--data', data, '--config', config);
+    await smalti('restore', at(name), '--data', data, '--config', config, '--run-tasks');
     await using member = new LibraryProcess(LIBRARY_0_7.today);
     await member.call('open', { data });
     await expect(member.call('check', facts[place])).resolves.toBeUndefined();
