@@ -40,6 +40,8 @@ export class ServiceReplica {
   /** The results of the queries, or the reasons or codes of their errors. */
   readonly answers: unknown[] = [];
   now = 0;
+  /** The group time of the next entry. */
+  time = 7;
   version = 1;
   term = 1;
   activation = NEWEST_ACTIVATION;
@@ -85,7 +87,7 @@ export class ServiceReplica {
   get context(): ApplyContext {
     return {
       at: cursor(this.term, this.log.length + 1),
-      time: 7,
+      time: this.time,
       version: this.version,
       activation: this.activation,
     } as ApplyContext;

@@ -19,8 +19,9 @@ describe('a rejected promise', () => {
     const created: Promise<unknown>[] = [];
     const unhandled: unknown[] = [];
     vmWatchdog(60_000, work, (promise) => created.push(promise));
-    for (const promise of created) vmWatchdog.catchRejection(promise, (thrown) => unhandled.push(thrown));
+    const probes = created.map((each) => vmWatchdog.catchRejection(each, (thrown) => unhandled.push(thrown)));
     for (let turn = 0; turn < 3; turn++) await nextTurn();
+    expect(probes.some((probe) => probe() !== null)).toBe(unhandled.length > 0);
     return unhandled;
   }
 
@@ -49,6 +50,13 @@ describe('a rejected promise', () => {
     it('is not reported if it is caught', async () => {
       expect(await findUnhandled(() => start().catch(ignore))).toEqual([]);
       expect(await findUnhandled(() => Promise.allSettled([start()]))).toEqual([]);
+    });
+
+    it('is judged alike if a continuation creates it', async () => {
+      const later = (work: () => unknown) => () => void Promise.resolve().then(() => void work());
+      expect(await findUnhandled(later(start))).toEqual([error]);
+      expect(await findUnhandled(later(() => start().catch(ignore)))).toEqual([]);
+      expect(await findUnhandled(later(later(() => Promise.allSettled([start()]))))).toEqual([]);
     });
   });
 });

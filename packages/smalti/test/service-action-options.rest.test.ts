@@ -189,7 +189,7 @@ describe('the failure hook', () => {
       { key: 'a', state: 'failed', attempts, error: expect.stringContaining(text) },
     ]);
     expect(await service.queries.failures()).toEqual([
-      { key: 'a', id: tasks[0]?.id, input: { to: 'ada' }, error: tasks[0]?.error },
+      { key: 'a', id: tasks[0]?.id, input: { to: 'ada' }, error: tasks[0]?.error, isUnrecoverable: false },
     ]);
   });
 

@@ -159,6 +159,60 @@ describe('a task with a failure hook', () => {
     expect(log.join()).toContain('a retry does not undo that command');
   });
 
+  const outage = () => Promise.reject(new Error('down'));
+
+  it.each([
+    [true, decline],
+    [false, outage],
+  ])('gives its hook isUnrecoverable: %s', async (isUnrecoverable, run) => {
+    const failures: TaskFailure[] = [];
+    const { service } = setUp(run, { onFailure, maxAttempts: 1 }, (failure) => failures.push(failure));
+    await service.commands.plan(['charge', 0, 'send', 'order']);
+    await service.advance(0);
+    expect(failures).toMatchObject([{ key: 'charge', isUnrecoverable }]);
+  });
+
+  /** The first attempt fails for good, and leaves the tasks on hold, so that its hook stays pending. */
+  async function failDuringHold(hook: Hook) {
+    const run = () => (starts.length === 1 ? service.scheduled.hold().then(outage) : undefined);
+    const { service, starts, log } = setUp(run, { onFailure, maxAttempts: 1 }, hook);
+    await service.commands.plan(['charge', 0, 'send', 'order']);
+    await service.advance(10);
+    return { service, starts, log };
+  }
+
+  it.each([
+    ['is not run if the hook cancels it', true, 1],
+    ['runs after the hook', false, 2],
+  ])('whose retry precedes its hook %s', async (_, cancels, startCount) => {
+    const startsAtHook: number[] = [];
+    const { service, starts } = await failDuringHold(({ key }, { cancel }) => {
+      startsAtHook.push(starts.length);
+      if (cancels) cancel(key);
+    });
+    expect(await service.scheduled.retry('charge')).toBe(true);
+    await service.scheduled.release();
+    await service.advance(5_000);
+    expect([startsAtHook, starts.length, await service.scheduled.list()]).toEqual([[1], startCount, []]);
+  });
+
+  it.each(['retry', 'cancel'] as const)('is retried after a failed hook only after its %s', async (verb) => {
+    let isHookBroken = true;
+    const { service, starts, log } = await failDuringHold((_, { reject }) => isHookBroken && reject('BUG'));
+    await service.scheduled.release();
+    await service.advance(10);
+    await service.scheduled.retry('charge');
+    await service.advance(10);
+    const [hook, task] = await service.scheduled.list({ state: 'failed' });
+    expect(task?.error).toContain(`retry or cancel the task ${hook?.key}, and then retry again`);
+    expect([starts.length, log.at(-1)]).toEqual([1, expect.stringContaining('a retry of send has not run')]);
+    isHookBroken = false;
+    await service.scheduled[verb](hook?.key as string);
+    await service.scheduled.retry('charge');
+    await service.advance(5_000);
+    expect([starts.length, await service.scheduled.list()]).toEqual([2, []]);
+  });
+
   it('differs from one without a hook, which stays after an UnrecoverableError', async () => {
     const { service } = setUp(decline);
     await service.commands.plan(['charge', 0, 'send', 'order']);

@@ -28,10 +28,12 @@ describe('a handler that would end the process', () => {
   });
 
   it.each(['commands', 'queries'] as const)('has its rejected promises logged in %s', async (kind) => {
-    const message = await new Promise<string>((error) => {
-      void testService(machine, { logger: { ...console, error } })[kind].leaveRejections();
-    });
-    expect(message).toContain('leaveRejections started threw TypeError: a late mistake');
+    const error = vi.fn();
+    const text = 'leaveRejections started threw TypeError: a late mistake';
+    await expect(
+      testService(machine, { logger: { ...console, error } })[kind].leaveRejections(),
+    ).rejects.toThrow(text);
+    expect(error).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(text), expect.anything());
   });
 });
 

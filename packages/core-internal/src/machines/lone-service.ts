@@ -2,7 +2,7 @@
 // group.
 import type { ApplyContext } from '@smalti/core';
 import { ORIGIN, silentLogger } from '@smalti/core';
-import type { RoundHooks, ServiceHost } from './service-hooks.ts';
+import type { RoundHooks, RoundReview, ServiceHost } from './service-hooks.ts';
 
 /**
  * Returns a host with the default limits of a node, and with unlimited memory.
@@ -27,10 +27,15 @@ export function loneHost(
  * Runs one encoded call, and returns the command to apply. A call that exceeds the time limit takes more than
  * one round.
  */
-export function prepareAlone(service: RoundHooks, command: Uint8Array, context: ApplyContext): Uint8Array {
+export function prepareAlone(
+  service: RoundHooks,
+  command: Uint8Array,
+  context: ApplyContext,
+  onProvisional?: (review: RoundReview) => void,
+): Uint8Array {
   const call = { command, context, mayRun: true };
   for (;;) {
-    const [prepared] = service.prepare([call], Number.POSITIVE_INFINITY);
+    const [prepared] = service.prepare([call], Number.POSITIVE_INFINITY, onProvisional);
     if (prepared !== undefined) return prepared;
   }
 }

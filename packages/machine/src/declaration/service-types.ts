@@ -208,7 +208,8 @@ interface ActionOptions<Context, CommandNames> {
    * such failure. A cancellation does not call it.
    *
    * After an `UnrecoverableError`, the task is deleted, so that no retry repeats it. After its last attempt,
-   * the task stays, and an operator can retry it although this command has run.
+   * the task stays, and an operator can retry it. The retry starts only after this command has taken effect,
+   * so the command can prevent it with `cancel(key)`.
    */
   readonly onFailure?: CommandNames & string;
 }
@@ -223,6 +224,12 @@ export interface TaskFailure<Input = unknown> {
   readonly input: Input;
   /** The reason and the message of the last failure, as in {@link ScheduledTask.error}. */
   readonly error: string;
+  /**
+   * True after an `UnrecoverableError`: the task is deleted, and never runs again. False after its last
+   * attempt, which may have succeeded: the task stays, and an operator can retry it unless this command
+   * cancels it.
+   */
+  readonly isUnrecoverable: boolean;
 }
 
 /** A task is a scheduled command or action that has not succeeded yet. */

@@ -112,6 +112,8 @@ export interface ReadRecorder {
 /** Gives one handler call access to the store. It records writes, so that they can be rolled back. */
 export class HandlerScope {
   reads: ReadRecorder | null = null;
+  /** The first exception for a use of this scope after its handler had returned, caught or not. */
+  lateUse: { readonly thrown: unknown } | null = null;
   /** Logs a warning, once for each subject and replica. */
   readonly warn: (subject: string, text: string) => void;
   /**
@@ -136,7 +138,8 @@ export class HandlerScope {
    * @throws TypeError after the handler has returned, because a later write would change only one replica.
    */
   get store(): Store | PagedState {
-    if (this.#store === null) throw new TypeError('the state was used after its handler had returned');
+    if (this.#store === null)
+      this.throwLate(new TypeError('the state was used after its handler had returned'));
     this.#beforeRead?.();
     return this.#store;
   }
@@ -192,6 +195,15 @@ export class HandlerScope {
 
   close(): void {
     this.#store = null;
+  }
+
+  protected get isClosed(): boolean {
+    return this.#store === null;
+  }
+
+  protected throwLate(thrown: Error): never {
+    this.lateUse ??= { thrown };
+    throw thrown;
   }
 }
 

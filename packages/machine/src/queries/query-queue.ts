@@ -16,6 +16,7 @@ import { toError } from '../calls/failures.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';
 import { HandlerScope } from '../maps/machine-map.ts';
 import type { AnyStore } from '../store/writes.ts';
+import type { AsyncWork } from '../time-limits/async-work.ts';
 import type { Flows, Waiter } from '../time-limits/flows.ts';
 import type { LimitedRuns } from '../time-limits/limited-runs.ts';
 import { START_WINDOW } from '../time-limits/service-slice.ts';
@@ -79,8 +80,13 @@ interface Run {
   readonly store: AnyStore;
   /** Null unless the query is live. */
   readonly reads: ReadSet | null;
-  /** True once the handler of a live query has returned without reading `caller`. */
+  /**
+   * True once the handler of a live query has returned without reading `caller`, and without a promise that
+   * could read it later.
+   */
   isShareable: boolean;
+  /** Returns the error with which the handler's promises have failed the query. Absent without promises. */
+  findLateError?: () => SmaltiError | null;
 }
 
 class Answer implements QueryAnswer {
@@ -319,6 +325,10 @@ export class QueryQueue {
         resultBytes += bytes.length;
         return new Answer(bytes, positionOf(run.query, applied));
       },
+      onAsyncWork: (index, work) => {
+        const [run, scope] = [runs[index], lastScope];
+        if (run !== undefined && scope !== undefined) run.findLateError = () => lateErrorOf(work, scope);
+      },
       onRunEnd: (index, ms) => {
         (runs[index] as Run).query.runningMs += ms;
       },
@@ -333,8 +343,8 @@ export class QueryQueue {
     // A handler may have caught the error of a damaged chunk.
     host.checkReads();
     for (const [index, outcome] of outcomes.entries()) {
-      const { query, reads } = runs[index] as Run;
-      this.#finish(query, outcome, reads);
+      const { query, reads, findLateError } = runs[index] as Run;
+      this.#finish(query, outcome, reads, 'error' in outcome ? undefined : findLateError);
     }
     this.#shareResults(runs, outcomes, applied);
     if (this.#deferred.size > 0)
@@ -370,7 +380,7 @@ export class QueryQueue {
     const bytes = this.#source.run(call, scope, () => {
       hasReadCaller = true;
     });
-    run.isShareable = /* mark: shareable-run */ !hasReadCaller;
+    run.isShareable = run.findLateError === undefined && /* mark: shareable-run */ !hasReadCaller;
     return bytes;
   }
 
@@ -402,11 +412,16 @@ export class QueryQueue {
     return state?.snapshot ?? this.#source.current();
   }
 
-  #finish(query: QueuedQuery, outcome: Outcome, reads: ReadSet | null): void {
+  #finish(
+    query: QueuedQuery,
+    outcome: Outcome,
+    reads: ReadSet | null,
+    findLateError?: Run['findLateError'],
+  ): void {
     if (reads !== null && (!('error' in outcome) || (outcome.error as SmaltiError).code === 'REJECTED'))
       query.call[KEEP_READS]?.(reads, query.state?.changeCount);
     if (isDeferred(outcome)) this.#deferred.add(query.call);
-    this.#settle(query, outcome);
+    this.#settle(query, outcome, findLateError);
   }
 
   #wakeDeferred(): void {
@@ -420,14 +435,19 @@ export class QueryQueue {
     for (const query of [...this.#flows.all(), ...this.#parked]) this.#settle(query, { error });
   }
 
-  #settle(query: QueuedQuery, outcome: Outcome): void {
+  #settle(query: QueuedQuery, outcome: Outcome, findLateError?: Run['findLateError']): void {
     const { waiter, state, done, runningMs } = query;
     if (waiter === null) return;
     if (!this.#parked.delete(query)) this.#leave(query);
     query.waiter = null;
     query.unwatch?.();
     if (state !== null) removeReader(state);
-    this.#deliveries.push(() => done(outcome, runningMs));
+    if (findLateError === undefined) this.#deliveries.push(() => done(outcome, runningMs));
+    else
+      this.#runs.host.scheduler.nextTurn(() => {
+        const error = findLateError();
+        done(error === null ? outcome : { error }, runningMs);
+      });
   }
 
   #deliver(): void {
@@ -438,6 +458,11 @@ export class QueryQueue {
 /** A live query without a pin reads the newest state. */
 function positionOf({ state, at }: QueuedQuery, applied: Cursor): Cursor {
   return state === null ? applied : at;
+}
+
+function lateErrorOf(work: AsyncWork, scope: HandlerScope): SmaltiError | null {
+  const failure = work.findFailure(scope);
+  return failure && toError('query', failure);
 }
 
 function removeReader(state: SharedState): void {

@@ -9,6 +9,7 @@ import {
   type DefinedCall,
   type ReadSetShare,
   type RoundCall,
+  type RoundReview,
   resolveShortCursor,
   SERVICE,
   SERVICE_CONTRACT_VERSION,
@@ -102,6 +103,7 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
   readonly #liveReads = new LiveReads();
   readonly #indexes: ReplicaIndexes;
   readonly #rateLimiters: ReadonlyMap<string, RateLimiter>;
+  readonly #roundLimit = { calls: Number.POSITIVE_INFINITY };
   #attachment: Attachment | null = null;
   #indexBuilder: IndexBuilder | null = null;
   #taskRunner: TaskRunner | null = null;
@@ -223,7 +225,11 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
     return this.#attached.turns;
   }
 
-  prepare(calls: readonly RoundCall[], maxBytes: number): readonly Uint8Array[] {
+  prepare(
+    calls: readonly RoundCall[],
+    maxBytes: number,
+    onProvisional?: (review: RoundReview) => void,
+  ): readonly Uint8Array[] {
     const table = this.#table;
     if (!this.#logsWritesAt(calls[0]?.context.version ?? 1)) {
       if (table.indexes.some(({ isUnique }) => isUnique)) this.diagnostics.warn('unique', UNENFORCED_UNIQUE);
@@ -236,10 +242,11 @@ export class ServiceMachine extends HandlerMachine implements ServiceHooks {
       fork: /* mark: round-fork */ this.createSnapshot(),
       freeBytes: this.#freeBytes,
       indexes: this.#indexes,
+      roundLimit: this.#roundLimit,
       rateLimiters: this.#rateLimiters,
       runningActions: () => this.runningActions(),
     };
-    return new CommandRunner(deps, calls, maxBytes).prepare();
+    return new CommandRunner(deps, calls, maxBytes).prepare(onProvisional);
   }
 
   ask(query: unknown, done: Parameters<ServiceHooks['ask']>[1], asker?: Asker): void {

@@ -1,5 +1,6 @@
 // This file implements the option `onFailure` of an action. The entry that records a task's final failure
-// also schedules the hook's command, so that command takes effect exactly once for each such failure.
+// also schedules the hook's command, so that command takes effect exactly once for each such failure. A
+// retry of the task starts only after that command.
 import type { ApplyContext } from '@smalti/core';
 import type { WriteSet } from '../calls/write-set.ts';
 import type { TaskFailure } from '../declaration/service-types.ts';
@@ -8,6 +9,17 @@ import { MAX_ERROR_LENGTH, maxInsertBytes, maxUpdateBytes, newTask, type Task, T
 
 /** The UTF-8 of this character is as long as that of any other. */
 const LONGEST_ERROR = '\uffff'.repeat(MAX_ERROR_LENGTH);
+/** The key of a hook whose task stays continues with that task's id. */
+const RETRYABLE_PREFIX = '@failure/of/';
+const UNRECOVERABLE_PREFIX = '@failure/unrecoverable/';
+/** Release 0.9.0 has stored both kinds of hooks under `@failure/INDEX.TIME`. */
+const PLAIN_KEYS = { pattern: /^@failure\/(\d+)\.\d+$/, from: '@failure/0', to: '@failure/:' };
+/** Only its input links such a hook to its task. The search must end well within the time limit. */
+const MAX_SEARCHED_HOOKS = 1_000;
+const MAX_SEARCHED_BYTES = 1024 * 1024;
+
+/** The flag is not stored in the input, because a strict schema of the hook would refuse it. */
+type StoredFailure = Omit<TaskFailure, 'isUnrecoverable'>;
 
 /**
  * Rejects the call unless the final failure of a new task will fit in one entry with its hook.
@@ -15,7 +27,7 @@ const LONGEST_ERROR = '\uffff'.repeat(MAX_ERROR_LENGTH);
  */
 export function reserveHook(scope: WriteSet, task: Task, command: string, context: ApplyContext): void {
   scope.checkSize(
-    maxFailureBytes(task, hookTaskOf(scope, { ...task, error: LONGEST_ERROR }, command, context)),
+    maxFailureBytes(task, hookTaskOf(scope, { ...task, error: LONGEST_ERROR }, false, command, context)),
   );
 }
 
@@ -23,10 +35,16 @@ export function reserveHook(scope: WriteSet, task: Task, command: string, contex
  * Schedules the hook of a task that has just failed for good. If the hook does not fit, it warns and returns
  * false.
  */
-export function scheduleHook(scope: WriteSet, failed: Task, command: string, context: ApplyContext): boolean {
+export function scheduleHook(
+  scope: WriteSet,
+  failed: Task,
+  isUnrecoverable: boolean,
+  command: string,
+  context: ApplyContext,
+): boolean {
   let hook: Task | null = null;
   try {
-    hook = hookTaskOf(scope, failed, command, context);
+    hook = hookTaskOf(scope, failed, isUnrecoverable, command, context);
   } catch {
     // The task is an occurrence, or was scheduled before its action had a hook.
   }
@@ -37,6 +55,47 @@ export function scheduleHook(scope: WriteSet, failed: Task, command: string, con
   }
   new Tasks(scope).set(hook);
   return true;
+}
+
+/** Returns the pending or failed hook of an earlier failure of this task, if it has one. */
+export function findHook(tasks: Tasks, { id, dueAt, nextAt }: Task): Task | undefined {
+  const [hook] = tasks.withPrefix(`${RETRYABLE_PREFIX}${id}/`);
+  if (hook !== undefined || nextAt === dueAt) return hook;
+  let [count, bytes] = [0, 0];
+  for (const key of tasks.keysBetween(PLAIN_KEYS.from, PLAIN_KEYS.to)) {
+    if (++count > MAX_SEARCHED_HOOKS || bytes > MAX_SEARCHED_BYTES) break;
+    // An id starts with the index of the entry that scheduled the task, which precedes that of its hook.
+    if (!(Number(PLAIN_KEYS.pattern.exec(key)?.[1]) > Number.parseInt(id, 10))) continue;
+    const task = tasks.get(key) as Task;
+    if (readFailure(task)?.id === id) return task;
+    bytes += task.input.length;
+  }
+  return undefined;
+}
+
+/**
+ * Adds `isUnrecoverable` to the input of a hook, and returns the input of any other task as it is.
+ * @param input has passed the command's schema, which may have turned it into anything.
+ */
+export function completeInput(tasks: Tasks, task: Task, input: unknown): unknown {
+  const isUnrecoverable = readIsUnrecoverable(tasks, task);
+  const isPlain =
+    typeof input === 'object' && input !== null && Object.getPrototypeOf(input) === Object.prototype;
+  return isUnrecoverable === null || !isPlain ? input : { ...input, isUnrecoverable };
+}
+
+/** Returns null if the task is no hook. A plain key has no flag, but an unrecoverable task was deleted. */
+function readIsUnrecoverable(tasks: Tasks, task: Task): boolean | null {
+  if (task.key.startsWith(RETRYABLE_PREFIX)) return false;
+  if (task.key.startsWith(UNRECOVERABLE_PREFIX)) return true;
+  const failure = PLAIN_KEYS.pattern.test(task.key) ? readFailure(task) : null;
+  return failure && tasks.get(failure.key)?.id !== failure.id;
+}
+
+/** Returns null for another task, to which a handler may have given the key of a hook. */
+function readFailure({ input }: Task): StoredFailure | null {
+  const failure = orderedInputCodec.decode(input) as StoredFailure | null | undefined;
+  return typeof failure?.key === 'string' && typeof failure.id === 'string' ? failure : null;
 }
 
 /**
@@ -55,12 +114,14 @@ export function adviseOnFailure(name: string, hook: string | null, isUnrecoverab
 function hookTaskOf(
   scope: WriteSet,
   { key, id, input, error }: Task,
+  isUnrecoverable: boolean,
   name: string,
   context: ApplyContext,
 ): Task {
-  const failure: TaskFailure = { key, id, input: orderedInputCodec.decode(input), error: error ?? '' };
+  const failure: StoredFailure = { key, id, input: orderedInputCodec.decode(input), error: error ?? '' };
   const dueAt = Math.floor(context.time);
-  const hookKey = `@failure/${/* mark: hook-key */ context.at.index}.${dueAt}`;
+  const prefix = isUnrecoverable ? UNRECOVERABLE_PREFIX : `${RETRYABLE_PREFIX}${id}/`;
+  const hookKey = `${prefix}${/* mark: hook-key */ context.at.index}.${dueAt}`;
   return newTask({ key: hookKey, name, input: scope.encodeInput(failure), dueAt }, context, 0);
 }
 

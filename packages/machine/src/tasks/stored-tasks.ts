@@ -20,7 +20,10 @@ export interface TaskSummary {
   readonly isHeld: boolean;
   /** The wall-clock time of the first task that is not due yet. */
   readonly nextAt: number | null;
-  /** The tasks that a leader would run at once, by their command or action, with the first few keys. */
+  /**
+   * The tasks that a leader would run at once, or that have had an attempt, by their command or action, with
+   * the first few keys.
+   */
   readonly due: { name: string; count: number; keys: string[] }[];
 }
 
@@ -116,7 +119,9 @@ export async function summarizeTasks(
     if (map === HOLD_MAP) isHeld = true;
     else if (map === TASKS_MAP) {
       const task = toTask(key, decodeStored(stored));
-      if (task.nextAt !== null) add(task.name, key, task.nextAt, Math.max(time, wallNow));
+      // The old cluster may have finished a task that it had begun.
+      if (task.nextAt !== null)
+        add(task.name, key, task.attempts > 0 ? 0 : task.nextAt, Math.max(time, wallNow));
     } else if (map === REPEAT_MAP) {
       const { next, leadMs } = decodeStored(stored) as RepetitionRow;
       if (next !== null) add(key, occurrenceKey(key, next), next[0], Math.max(time - leadMs, wallNow));

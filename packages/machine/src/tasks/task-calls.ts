@@ -2,7 +2,7 @@
 // `scheduled` methods for members, and the built-in calls that those methods and the task runner send. Every
 // change runs on the leader as part of a command, and is logged like the writes of a handler.
 import { type ApplyContext, RejectCommand, SmaltiError } from '@smalti/core';
-import { checkOptions, type TaskFilter } from '@smalti/core-internal';
+import { checkOptions, ServiceReason, type TaskFilter } from '@smalti/core-internal';
 import { OUTCOMES, outcomeOf } from '../calls/call-counts.ts';
 import type { Failure } from '../calls/failures.ts';
 import type { WriteSet } from '../calls/write-set.ts';
@@ -18,7 +18,7 @@ import { type ServiceCall, serviceCall } from '../formats/service-codecs.ts';
 import { describeExtraArgument } from '../maps/extra-arguments.ts';
 import { encodeText } from '../values/binary-string.ts';
 import { inputCodec } from '../values/value-codec.ts';
-import { reserveHook, scheduleHook } from './failure-hooks.ts';
+import { findHook, reserveHook, scheduleHook } from './failure-hooks.ts';
 import type { RateLimiter, Slot } from './rate-limits.ts';
 import { type Repetitions, repetitionName, type ServiceTable } from './repetitions.ts';
 import { endOfDelay } from './task-delays.ts';
@@ -58,7 +58,8 @@ export interface TaskInputs {
   '@fire': [task: TaskRef];
   /**
    * Counts an attempt, and keeps the next one from starting during the lease. For an action with a rate, it
-   * returns a slot whose deadline is `graceMs` away.
+   * returns a slot whose deadline is `graceMs` away. If the hook of an earlier failure has not taken effect,
+   * it postpones or fails the task instead, and returns false.
    */
   '@claim': [task: TaskRef, leaseMs: number, graceMs?: number | undefined];
   /**
@@ -117,6 +118,11 @@ export function updateTask(
   switch (call[0]) {
     case '@claim': {
       if (time < task.nextAt || tasks.heldSince !== null) return false;
+      const hook = attempts === 0 && table.actions.has(task.name) ? findHook(tasks, task) : undefined;
+      if (/* mark: retry-awaits-hook */ hook !== undefined) {
+        tasks.set(behindHook(table, scope, task, hook, time));
+        return false;
+      }
       const slot = rateLimiters.get(task.name)?.take(scope, time, call[3] ?? 0);
       if (slot === null) return false;
       tasks.claim(task, /* mark: claim-lease */ after(call[2]));
@@ -146,7 +152,7 @@ export function updateTask(
       const hasHook =
         hook !== null &&
         /* mark: hook-is-final */ backoffMs === null &&
-        /* mark: schedules-hook */ scheduleHook(scope, updated, hook, context);
+        /* mark: schedules-hook */ scheduleHook(scope, updated, isUnrecoverable, hook, context);
       // If the task stayed until its hook had run, an operator could retry both while the hook waits or
       // fails.
       if (hasHook && /* mark: hook-takes-over */ isUnrecoverable) tasks.delete(task.key);
@@ -156,6 +162,16 @@ export function updateTask(
     default:
       return false;
   }
+}
+
+/** Returns a retried task that waits for its hook, or that has failed again because its hook cannot run. */
+function behindHook({ commands }: HandlerTable, scope: WriteSet, task: Task, hook: Task, time: number): Task {
+  if (hook.nextAt !== null && commands.has(hook.name))
+    return { ...task, nextAt: Math.ceil(time) + DEFERRAL_MS };
+  const problem = hook.nextAt === null ? 'has failed: retry' : 'is no longer declared: declare it';
+  const text = `a retry of ${task.name} has not run, because the onFailure command ${hook.name} of its last failure ${problem} or cancel the task ${hook.key}, and then retry again`;
+  scope.warn(`retry of ${task.name}`, text);
+  return { ...task, nextAt: null, error: `${ServiceReason.notRun}: ${text}`.slice(0, MAX_ERROR_LENGTH) };
 }
 
 /** Makes a failed task pending, with a new count of attempts. Returns false for any other key. */

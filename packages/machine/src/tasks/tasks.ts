@@ -88,6 +88,14 @@ export class Tasks {
     return Array.from(this.#rows.scan({ prefix }), ([key, row]) => toTask(key, row));
   }
 
+  /** @param to is exclusive. */
+  *keysBetween(from: string, to: string): Generator<string, undefined> {
+    for (const key of this.#rows.keys({ from })) {
+      if (key >= to) return;
+      yield key;
+    }
+  }
+
   /** Returns {@link PendingTask.openClaims} for a pending task. */
   openClaims(task: Task): number {
     return (this.#index.get(indexKeys(task)[0] as string) as DueValue)[2] ?? 0;

@@ -3,9 +3,10 @@
 // longer than one call may. The file also catches the rejections of promises that commands and queries
 // create, which would otherwise end the process.
 import { HandlerSlice, type ServiceHost } from '@smalti/core-internal';
-import { type Failure, type FaultLog, toFailure } from '../calls/failures.ts';
+import type { Failure, FaultLog } from '../calls/failures.ts';
 import type { CallKind } from '../declaration/call-input.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';
+import { AsyncWork } from './async-work.ts';
 
 // These four durations are multiples of the time limit of one handler. A block of twice that limit would move
 // the leadership.
@@ -22,6 +23,11 @@ const WATCHDOG_GRACE = 0.2;
  * millions.
  */
 const MAX_WATCHED_PROMISES_PER_CALL = 50_000;
+/**
+ * No call starts after this many promises. The watchdog finds the continuations of only twice as many, and
+ * the promises of other calls must not hide a call's rejection.
+ */
+const MAX_PROMISES_BEFORE_CALL = 5_000;
 
 export type RunKind = CallKind | 'action';
 
@@ -29,6 +35,8 @@ export interface SliceOptions {
   readonly kind: RunKind;
   /** The watchdog terminates no call before this time, even if the time limit is shorter. */
   readonly minHardLimitMs?: number | undefined;
+  /** Is called inside the watchdog, when a run creates its first promise. */
+  onAsyncWork?(index: number, work: AsyncWork): void;
 }
 
 /**
@@ -36,14 +44,16 @@ export interface SliceOptions {
  */
 export class ServiceSlice extends HandlerSlice<ServiceCall> {
   readonly #watchdog: ServiceHost['watchdog'];
-  readonly #kind: RunKind;
+  readonly #options: SliceOptions;
   readonly #usualHardLimitMs: number;
-  /** The promises that the calls have created, by the name of their handler. */
-  readonly #promises = new Map<string, Promise<unknown>[]>();
-  #callPromiseCount = 0;
+  readonly #asyncWork: AsyncWork[] = [];
+  /** Null until the current call creates a promise. */
+  #callWork: AsyncWork | null = null;
+  #promiseCount = 0;
 
   /** @param needsDisk true if reads of the disk have made an earlier run of a call overrun. */
-  constructor(host: ServiceHost, { kind, minHardLimitMs = 0 }: SliceOptions, needsDisk: boolean) {
+  constructor(host: ServiceHost, options: SliceOptions, needsDisk: boolean) {
+    const { kind, minHardLimitMs = 0 } = options;
     const { maxMs } = host;
     const budgetMs = (needsDisk ? WALL_BUDGET_AFTER_DISK : WALL_BUDGET) * maxMs;
     const usualHardLimitMs = budgetMs + WATCHDOG_GRACE * maxMs;
@@ -54,7 +64,7 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
       ({ name }) => `the ${kind} ${name}`,
     );
     this.#watchdog = host.watchdog;
-    this.#kind = kind;
+    this.#options = options;
     this.#usualHardLimitMs = usualHardLimitMs;
   }
 
@@ -67,53 +77,39 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
   }
 
   override watch(work: () => void): boolean {
-    return super.watch(work, this.#kind === 'action' ? undefined : this.#addPromise);
+    return super.watch(work, this.#options.kind === 'action' ? undefined : this.#addPromise);
   }
 
   override start(call: ServiceCall, index: number): boolean {
-    this.#callPromiseCount = 0;
-    return super.start(call, index);
+    this.#callWork = null;
+    return this.#promiseCount <= MAX_PROMISES_BEFORE_CALL && super.start(call, index);
   }
 
   readonly beforeRead = (): void => {
     if (this.checkOverrun()) throw new RangeError('the handler has exceeded its time limit');
   };
 
-  /**
-   * An unhandled rejection would end the process. It comes too late to fail its call, so each handler's first
-   * one is logged.
-   */
+  /** Keeps unhandled rejections from ending the process, and logs the first one of each handler. */
   catchRejections(faults: FaultLog, failures: readonly [name: string, failure: Failure][]): void {
-    for (const [name, created] of this.#promises) {
-      let isLogged = failures.some(([each, { schemaPromise }]) => each === name && schemaPromise);
-      const report = (thrown: unknown): void => {
-        if (isLogged) return;
-        isLogged = true;
-        const failure = toFailure(`asynchronous code that the ${this.#kind} ${name} started`, thrown);
-        const message = `${failure.message}. Do asynchronous work in an action`;
-        faults.report(name, { frames: '', ...failure, message });
-      };
-      for (const promise of created) this.#catchRejection(promise, report);
-    }
-  }
-
-  #catchRejection(promise: Promise<unknown>, report: (thrown: unknown) => void): void {
-    try {
-      // A user's own watchdog cannot tell which rejections are handled. The `then` of a lazy subclass would
-      // start its work.
-      if (this.#watchdog?.catchRejection === undefined)
-        void Promise.prototype.then.call(promise, undefined, report);
-      else this.#watchdog.catchRejection(promise, report);
-    } catch {
-      // The constructor of a subclass may refuse the standard argument.
-    }
+    if (this.#asyncWork.length === 0) return;
+    const logged = new Set(failures.filter(([, { schemaPromise }]) => schemaPromise).map(([name]) => name));
+    for (const work of this.#asyncWork)
+      work.watch(this.#watchdog, (failure) => {
+        if (logged.has(work.name)) return;
+        logged.add(work.name);
+        faults.report(work.name, { frames: '', ...failure });
+      });
   }
 
   readonly #addPromise = (promise: Promise<unknown>): void => {
-    if (++this.#callPromiseCount > MAX_WATCHED_PROMISES_PER_CALL) return;
-    const name = this.current?.call.name ?? '';
-    const created = this.#promises.get(name);
-    if (created === undefined) this.#promises.set(name, [promise]);
-    else created.push(promise);
+    this.#promiseCount += 1;
+    if (this.#callWork === null) {
+      const work = new AsyncWork(this.#options.kind, this.current?.call.name ?? '');
+      this.#asyncWork.push(work);
+      this.#callWork = work;
+      this.#options.onAsyncWork?.(this.current?.index ?? 0, work);
+    }
+    const { promises } = this.#callWork;
+    if (promises.length < MAX_WATCHED_PROMISES_PER_CALL) promises.push(promise);
   };
 }

@@ -2,7 +2,7 @@
  * A command or a query is synchronous, but may still create a promise, whose unhandled rejection would end
  * the process. This file catches such a rejection, and reports it only if the promise has no *continuation*:
  * a `then`, `catch`, `finally` or `await`. V8's promise hooks count the continuations. The *late hooks* count
- * those that are added after the handler has returned.
+ * those that are added after the handler has returned, and track the promises that its continuations create.
  */
 import v8 from 'node:v8';
 import { clearTimeout, nextTick, setTimeout, type Timeout } from '../real-timers.ts';
@@ -12,10 +12,17 @@ import { clearTimeout, nextTick, setTimeout, type Timeout } from '../real-timers
  * a handler.
  */
 const MAX_WAIT_MS = 10_000;
-/** Tracking costs about 10 µs for each promise. Every rejection of a further promise counts as unhandled. */
+/** Tracking costs about 10 µs for each promise. Every rejection of a further promise is reported. */
 const MAX_TRACKED_PER_RUN = 10_000;
 
+/** A library may have replaced the global `Promise`. */
+const PROMISE_PROTOTYPE: unknown = Object.getPrototypeOf((async () => {})());
+
 export type OnPromise = (promise: Promise<unknown>) => void;
+
+interface Rejection {
+  readonly thrown: unknown;
+}
 
 interface Tracked {
   /** The promise that this one continues, if that is tracked. */
@@ -26,6 +33,10 @@ interface Tracked {
    */
   continuations: number;
   isSettled: boolean;
+  /** All promises that stem from one run share this count. */
+  readonly run: { count: number };
+  /** Set by `catchRejection`. It also takes the promises that are created when this one continues another. */
+  catchOffspring?: (promise: Promise<unknown>) => void;
 }
 
 /**
@@ -40,36 +51,40 @@ export class PromiseTracker {
   #waiting: { count: number; readonly timer: Timeout } | null = null;
   #stopLateHooks: (() => void) | null = null;
   #isCatching = false;
+  /** The continuation that is running, if it is tracked, and the promises that it has created. */
+  #running: { readonly tracked: Tracked; readonly created: Promise<unknown>[] } | null = null;
 
   /**
    * Must enclose each use of the watchdog. Reports and tracks each new promise, until the returned function
    * is called.
    */
   beginRun(onPromise: OnPromise | undefined): () => void {
-    let count = 0;
+    const run = { count: 0 };
     const init = (promise: Promise<unknown>, parent: Promise<unknown> | undefined): void => {
       onPromise?.(promise);
-      if (++count > MAX_TRACKED_PER_RUN) return;
-      this.#tracked.set(promise, {
-        parent: this.#countContinuation(parent),
-        continuations: 0,
-        isSettled: false,
-      });
+      if (run.count < MAX_TRACKED_PER_RUN) this.#track(promise, parent, run);
+      else this.#countContinuation(parent);
     };
     // V8 crashes if it terminates the `settled` hook of a rejection.
     this.#setLateHooks(false);
     const stopHook = onPromise && startHooks({ init });
     return () => {
       stopHook?.();
-      if (count > 0) this.#waiting?.timer.refresh();
+      if (run.count > 0) this.#waiting?.timer.refresh();
       this.#setLateHooks(this.#waiting !== null);
     };
   }
 
   /** Implements `Watchdog.catchRejection`. */
-  catchRejection(promise: Promise<unknown>, onUnhandled: (thrown: unknown) => void): void {
+  catchRejection(promise: Promise<unknown>, onUnhandled: (thrown: unknown) => void): () => Rejection | null {
     const tracked = this.#tracked.get(promise);
-    if (tracked === undefined) return void Promise.prototype.then.call(promise, undefined, onUnhandled);
+    if (tracked === undefined) {
+      void Promise.prototype.then.call(promise, undefined, onUnhandled);
+      return () => null;
+    }
+    let rejection: Rejection | null = null;
+    const offspring: (() => Rejection | null)[] = [];
+    tracked.catchOffspring = (created) => void offspring.push(this.catchRejection(created, onUnhandled));
     const settle = (): void => {
       tracked.isSettled = true;
       discountAwaitedValue(tracked.parent);
@@ -80,6 +95,8 @@ export class PromiseTracker {
     };
     const onRejected = (thrown: unknown): void => {
       settle();
+      // V8 does not report the continuations of a subclass.
+      if (isPlainPromise(promise)) rejection = { thrown };
       // Node.js, too, takes a rejection for unhandled once all microtasks have run.
       nextTick(() => {
         endWait();
@@ -94,6 +111,20 @@ export class PromiseTracker {
       this.#isCatching = false;
     }
     const endWait = this.#beginWait();
+    return () =>
+      (tracked.continuations === 0 ? rejection : null) ??
+      offspring.map((probe) => probe()).find(Boolean) ??
+      null;
+  }
+
+  #track(promise: Promise<unknown>, parent: Promise<unknown> | undefined, run: Tracked['run']): void {
+    run.count += 1;
+    this.#tracked.set(promise, {
+      parent: this.#countContinuation(parent),
+      continuations: 0,
+      isSettled: false,
+      run,
+    });
   }
 
   #countContinuation(parent: Promise<unknown> | undefined): Tracked | undefined {
@@ -122,10 +153,28 @@ export class PromiseTracker {
     if (!isOn) {
       this.#stopLateHooks?.();
       this.#stopLateHooks = null;
+      this.#running = null;
       return;
     }
     this.#stopLateHooks ??= startHooks({
+      before: (promise) => {
+        const tracked = this.#tracked.get(promise);
+        this.#running =
+          tracked !== undefined && tracked.run.count < MAX_TRACKED_PER_RUN ? { tracked, created: [] } : null;
+      },
+      after: () => {
+        const running = this.#running;
+        this.#running = null;
+        // The constructor of a subclass could throw, which ends the process in a hook.
+        for (const promise of running?.created ?? [])
+          if (isPlainPromise(promise)) running?.tracked.catchOffspring?.(promise);
+      },
       init: (promise, parent) => {
+        if (this.#running !== null && !this.#isCatching) {
+          this.#track(promise, parent, this.#running.tracked.run);
+          this.#running.created.push(promise);
+          return;
+        }
         const tracked = this.#countContinuation(parent);
         if (tracked !== undefined) this.#lateParents.set(promise, tracked);
       },
@@ -143,6 +192,10 @@ export class PromiseTracker {
  */
 function discountAwaitedValue(parentOfSettled: Tracked | undefined): void {
   if (parentOfSettled?.isSettled === false) parentOfSettled.continuations -= 1;
+}
+
+function isPlainPromise(promise: Promise<unknown>): boolean {
+  return Object.getPrototypeOf(promise) === PROMISE_PROTOTYPE;
 }
 
 /** Returns the function that stops the hooks. */

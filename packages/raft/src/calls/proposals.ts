@@ -30,6 +30,21 @@ interface Proposal {
   readonly slices: readonly BatchSlice[];
 }
 
+/**
+ * A round whose drafts need a review in a later turn. Its commands are back in their queues meanwhile, so
+ * that a timeout, a lost connection or a change of leader finds them there.
+ */
+interface OpenRound {
+  readonly round: Round;
+  readonly review: () => readonly EntryDraft[];
+  readonly proposal: Proposal;
+  /** The envelopes of the own requests. A request gets others if its caller gives up. */
+  readonly envelopes: readonly Request['envelopes'][];
+  isDue: boolean;
+}
+
+type ProposalContext = Pick<GroupContext, 'consensus' | 'propose' | 'note' | 'platform' | 'wake'>;
+
 /** The error of a rejected envelope, and its position, from 1. */
 interface Rejection {
   readonly error: SmaltiError;
@@ -53,7 +68,7 @@ const MAX_REASON_LENGTH = 500;
  */
 export class Proposals {
   readonly forwarded: ForwardedQueue;
-  readonly #context: Pick<GroupContext, 'consensus' | 'propose' | 'note'>;
+  readonly #context: ProposalContext;
   readonly #commands: Commands;
   readonly #backlog: Backlog;
   readonly #beforeAppend: BeforeAppend;
@@ -63,9 +78,10 @@ export class Proposals {
    * can use up every round. A kind keeps the first place until a round has taken one of its commands.
    */
   #isForwardedFirst = false;
+  #openRound: OpenRound | null = null;
 
   constructor(
-    context: ForwardedQueueContext & Pick<GroupContext, 'propose' | 'note'>,
+    context: ForwardedQueueContext & ProposalContext,
     commands: Commands,
     backlog: Backlog,
     beforeAppend: BeforeAppend,
@@ -86,7 +102,9 @@ export class Proposals {
   endTurn(busy: boolean): void {
     this.forwarded.retryReplies();
     this.#rounds.endTurn(busy, this.#queued);
-    if (this.#context.consensus.leads && !busy && !this.#rounds.holdsLog) this.#propose();
+    const mayPropose = this.#context.consensus.leads && !busy && !this.#rounds.holdsLog;
+    if (this.#openRound?.isDue) this.#resume(this.#openRound, mayPropose);
+    else if (this.#openRound === null && mayPropose) this.#propose();
   }
 
   readonly #queued: QueuedCommands = {
@@ -111,7 +129,57 @@ export class Proposals {
     if (round === null) return;
     const proposal = this.#collect(round, capacity);
     if (proposal.drafts.length === 0) round.end('empty');
-    else this.#append(round, proposal);
+    else if (round.review === undefined) this.#append(round, proposal);
+    else this.#suspend(round, round.review, proposal);
+  }
+
+  #suspend(round: Round, review: OpenRound['review'], proposal: Proposal): void {
+    const { own, slices } = proposal;
+    const open = { round, review, proposal, envelopes: own.map(({ envelopes }) => envelopes), isDue: false };
+    this.#openRound = open;
+    this.#commands.requeue(own);
+    this.forwarded.requeue(slices.map(({ batch }) => batch));
+    this.#context.platform.scheduler.nextTurn(() => {
+      open.isDue = true;
+      this.#context.wake();
+    });
+  }
+
+  /** The round's position keeps the engine from appending its drafts if the log has changed meanwhile. */
+  #resume(open: OpenRound, mayPropose: boolean): void {
+    const { round, proposal } = open;
+    this.#openRound = null;
+    if (mayPropose && this.#retake(open)) this.#append(round, this.#shorten(proposal, open.review()));
+    else round.end('refused');
+    this.#context.wake();
+  }
+
+  /**
+   * Dequeues the commands of an open round again. Returns false, and takes none, if one has left or changed.
+   */
+  #retake({ proposal: { own, slices }, envelopes }: OpenRound): boolean {
+    const entries = own.reduce((sum, { entryCount }) => sum + entryCount, 0);
+    const requests = entries === 0 ? [] : this.#commands.dequeue(entries, Number.POSITIVE_INFINITY);
+    const batches = slices.flatMap(() => this.forwarded.take() ?? []);
+    const isIntact =
+      requests.length === own.length &&
+      requests.every((request, at) => request === own[at] && request.envelopes === envelopes[at]) &&
+      slices.every(({ batch }, at) => batch === batches[at]);
+    if (isIntact) return true;
+    this.#commands.requeue(requests);
+    this.forwarded.requeue(batches);
+    return false;
+  }
+
+  /** Keeps the commands of the first drafts, which `kept` replaces, and requeues the others. */
+  #shorten({ drafts, own, ownAt, slices }: Proposal, kept: readonly EntryDraft[]): Proposal {
+    if (kept.length === drafts.length) return { drafts: kept, own, ownAt, slices };
+    return {
+      drafts: kept,
+      own: this.#keepOwn(own, kept.length - ownAt),
+      ownAt,
+      slices: this.#keepForwarded(slices, kept.length),
+    };
   }
 
   /** Offers the queued commands to the round. */
@@ -123,16 +191,12 @@ export class Proposals {
     const isForwardedFirst = !round.takesAll && this.#isForwardedFirst;
     let slices = takesNew && isForwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
     const ownAt = drafts.length;
-    let own = takesNew ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
+    const own = takesNew ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
     if (takesNew && !isForwardedFirst) slices = this.#takeForwarded(drafts, capacity.entries, round);
-    const finished = round.finish(drafts);
-    if (finished.length < drafts.length) {
-      own = this.#keepOwn(own, finished.length - ownAt);
-      slices = this.#keepForwarded(slices, finished.length);
-    }
-    const isFirstKindServed = (isForwardedFirst ? slices : own).length > 0;
+    const proposal = this.#shorten({ drafts, own, ownAt, slices }, round.finish(drafts));
+    const isFirstKindServed = (isForwardedFirst ? proposal.slices : proposal.own).length > 0;
     if (/* mark: first-kind-served */ isFirstKindServed) this.#isForwardedFirst = !isForwardedFirst;
-    return { drafts: finished, own, ownAt, slices };
+    return proposal;
   }
 
   /**

@@ -7,6 +7,7 @@ import {
   diagnosticsOf,
   loneHost,
   prepareAlone,
+  type RoundReview,
   type ServiceHooks,
   ServiceReason,
   serviceOf,
@@ -95,13 +96,17 @@ export class TestService<Commands, Queries> {
   readonly #hooks: ServiceHooks;
   readonly #simulation: Simulation;
   readonly #group = {
-    execute: async (call: unknown) => ({ result: this.#execute(call as MachineCommand) }),
+    execute: async (call: unknown) => ({ result: await this.#execute(call as MachineCommand) }),
     query: async (call: MachineQuery) => ({ result: await this.#query(call) }),
     close() {},
   };
   #index = 0;
   #gapsMs = 0;
   #lastAdvance = Promise.resolve();
+  /** A handler's promises need a turn of the real event loop. */
+  readonly #realScheduler = nodePlatform().scheduler;
+  /** Later calls wait while the promises of a command may yet fail it. */
+  #openCommand: Promise<void> | null = null;
 
   /** `testService` creates it. */
   constructor(
@@ -123,6 +128,10 @@ export class TestService<Commands, Queries> {
     this.#hooks.attach(
       loneHost({
         ...ports,
+        scheduler: {
+          endOfTurn: (work) => ports.scheduler.endOfTurn(work),
+          nextTurn: (work) => this.#realScheduler.nextTurn(work),
+        },
         clock: {
           ...ports.clock,
           now: () => ports.clock.now() + this.#gapsMs,
@@ -181,7 +190,8 @@ export class TestService<Commands, Queries> {
     ).finally(() => controller.abort());
   }
 
-  #execute(call: MachineCommand): unknown {
+  async #execute(call: MachineCommand): Promise<unknown> {
+    while (this.#openCommand !== null) await this.#openCommand;
     const { commands, results, version } = this.#machine;
     const context = {
       ...GROUP,
@@ -190,7 +200,16 @@ export class TestService<Commands, Queries> {
       version,
       activation: NEWEST_ACTIVATION,
     };
-    const prepared = prepareAlone(this.#hooks, commands.encode(call), context);
+    let review: RoundReview | undefined;
+    let prepared = prepareAlone(this.#hooks, commands.encode(call), context, (given) => {
+      review = given;
+    });
+    if (review !== undefined) {
+      this.#openCommand = new Promise((resolve) => this.#realScheduler.nextTurn(resolve));
+      await this.#openCommand;
+      this.#openCommand = null;
+      [prepared = prepared] = review();
+    }
     try {
       return results.decode(results.encode(this.#machine.apply(commands.decode(prepared), context)));
     } catch (cause) {
@@ -201,8 +220,9 @@ export class TestService<Commands, Queries> {
     }
   }
 
-  #query(call: MachineQuery): Promise<unknown> {
-    return new Promise((resolve, reject) => {
+  async #query(call: MachineQuery): Promise<unknown> {
+    while (this.#openCommand !== null) await this.#openCommand;
+    return await new Promise((resolve, reject) => {
       let isAnswered = false;
       this.#hooks.ask(call, (outcome) => {
         isAnswered = true;

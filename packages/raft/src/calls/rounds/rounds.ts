@@ -66,6 +66,11 @@ export interface Round {
    * last drafts, which must then wait for a later round.
    */
   finish(drafts: readonly EntryDraft[]): readonly EntryDraft[];
+  /**
+   * Set by {@link finish} if its drafts are provisional. It must be called in a later event loop turn, and
+   * returns the final drafts, which may lack the last ones.
+   */
+  review?: () => readonly EntryDraft[];
   /** Ends the round. `empty` means that there was nothing to propose. */
   end(outcome: 'appended' | 'refused' | 'empty'): void;
 }

@@ -1,6 +1,6 @@
 import { ByteWriter, type Cursor, EntryKind, type Index, type Timer } from '@smalti/core';
 import type { EntryDraft } from '@smalti/core/internal';
-import type { RoundCall, RoundHooks } from '@smalti/core-internal';
+import type { RoundCall, RoundHooks, RoundReview } from '@smalti/core-internal';
 import { MAX_BATCH_BYTES } from '../../api/defaults.ts';
 import type { ProposalPosition } from '../../engine/io.ts';
 import { decodeEnvelope, encodeEnvelope } from '../../formats/command-envelope.ts';
@@ -81,7 +81,7 @@ export class ServiceRounds implements Rounds {
   #createRound(replica: ForkedReplica, position: ProposalPosition, capacity: Capacity): Round {
     const waiting = this.#waiting;
     let [offered, kept] = [0, 0];
-    return {
+    const round: Round = {
       takesAll: false,
       position,
       begin: (drafts) => waiting.begin(drafts, capacity),
@@ -93,9 +93,14 @@ export class ServiceRounds implements Rounds {
         const calls = listCalls(replica, position, drafts, waiting, (command) =>
           this.#abandons(replica, command),
         );
-        const commands = calls.length === 0 ? [] : this.#prepare(replica, calls, capacity);
-        kept = this.#replaceCalls(drafts, calls, commands);
-        return drafts.slice(0, kept);
+        const keep = (commands: readonly Uint8Array[]): EntryDraft[] => {
+          kept = this.#replaceCalls(drafts, calls, commands);
+          return drafts.slice(0, kept);
+        };
+        const onProvisional = (review: RoundReview): void => {
+          round.review = () => keep(review());
+        };
+        return keep(calls.length === 0 ? [] : this.#prepare(replica, calls, capacity, onProvisional));
       },
       end: (outcome) => {
         const nextMs = waiting.end(outcome === 'appended' ? kept : 0, offered);
@@ -103,6 +108,7 @@ export class ServiceRounds implements Rounds {
         if (outcome === 'empty') this.#wakeAfter(nextMs);
       },
     };
+    return round;
   }
 
   /** Writes that were computed from a wrong state would spread to every replica. */
@@ -131,14 +137,18 @@ export class ServiceRounds implements Rounds {
     { applier }: ForkedReplica,
     calls: readonly RoundCall[],
     { bytes }: Capacity,
+    onProvisional: (review: RoundReview) => void,
   ): readonly Uint8Array[] {
     try {
       // Until the log carries writes, no command grows, and a member that runs `defineMachine` may forward
       // a `feed`, whose batch must stay in one piece.
       const maxBytes = this.#service.logsWrites ? Math.min(MAX_BATCH_BYTES, bytes) : Number.POSITIVE_INFINITY;
-      const commands = this.#service.prepare(calls, maxBytes);
+      const { machine } = this.#deps.options;
+      const commands = this.#service.prepare(calls, maxBytes, (review) => {
+        if (!machine.isDamaged) onProvisional(review);
+      });
       // A handler may have caught a failed read of a chunk, and written a fallback value.
-      const hasMetDamage = this.#deps.options.machine.isDamaged;
+      const hasMetDamage = machine.isDamaged;
       return /* mark: round-damage */ hasMetDamage ? [] : commands;
     } catch (error) {
       applier.fail(error);

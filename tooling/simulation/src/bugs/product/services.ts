@@ -212,6 +212,11 @@ export const SERVICE_BUGS: readonly Bug[] = [
       marks: { 'hook-key': '0' },
       symptom: /^failures-are-reported.*never received/,
     },
+    'retry-overtakes-its-hook': {
+      what: 'A retried task starts before the hook of its last failure has taken effect',
+      marks: { 'retry-awaits-hook': 'false' },
+      symptom: /^failures-are-reported.*is retried/,
+    },
     'handled-failure-stays': {
       what: 'A task stays after its hook has taken over an UnrecoverableError, so a retry repeats it',
       marks: { 'hook-takes-over': 'false' },

@@ -278,9 +278,13 @@ export class Deployment {
           this.ledger.allowLostCaller(orderedInputCodec.decode(input));
         return sent;
       };
-      hooks.prepare = (calls, maxBytes) => {
+      hooks.prepare = (calls, maxBytes, onProvisional) => {
         for (const call of calls) if (call.mayRun) this.#recordOffer(node, call, code, watchdog);
-        return prepare(calls, maxBytes);
+        const commands = prepare(calls, maxBytes);
+        // A handler that creates a promise keeps its round open for a turn, in which any fault can strike.
+        if (commands.length > 0 && (calls[0]?.context.at.index ?? 0) % 3 === 0)
+          onProvisional?.(() => commands);
+        return commands;
       };
       hooks.track = (query, onStale) => {
         const [follower, tracked] = [{ key: query.name }, track(query, onStale)];

@@ -24,6 +24,16 @@ export class Failures {
     this.#thrown.delete(`${term}/${id}`);
   }
 
+  commitClaim({ key, id, attempts }: MailRow): void {
+    if (!this.unreported.some((failure) => failure.id === id)) return;
+    if (attempts === 0) this.#world.count('mail retry that waits for its hook');
+    else
+      this.#world.fail(
+        'failures-are-reported',
+        `${key} is retried, although its hook has not received the failure`,
+      );
+  }
+
   recordThrow(term: number, id: string): void {
     this.#thrown.add(`${term}/${id}`);
   }
@@ -47,7 +57,7 @@ export class Failures {
       world.count('mail failure that is not final');
       return;
     }
-    this.unreported.push({ key, id, input: orderedInputCodec.decode(input), error, term });
+    this.unreported.push({ key, id, input: orderedInputCodec.decode(input), error, isUnrecoverable, term });
     if (isUnrecoverable) world.count('mail that fails with an UnrecoverableError');
     else if (error.includes('recorded no result')) world.count('mail that fails with a lost last attempt');
     else world.count(`mail that fails with ${error.includes('timed out') ? 'a timeout' : 'an exception'}`);

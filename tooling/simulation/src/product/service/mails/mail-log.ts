@@ -60,8 +60,10 @@ export class MailLog {
       const key = mailKey.slice(TASKS_PREFIX.length);
       const row = storedMail === undefined ? null : toMailRow(key, decode(storedMail));
       const claim = this.#claims.get(key) as MailRow;
-      if (name === '@claim') this.#claims.set(key, row as MailRow);
-      else if (name === '@defer') this.#world.count('mail claim that is refunded');
+      if (name === '@claim') {
+        this.#claims.set(key, row as MailRow);
+        this.failures.commitClaim(row as MailRow);
+      } else if (name === '@defer') this.#world.count('mail claim that is refunded');
       else if (name === '@give-back') this.#giveBacks.commitGiveBack(claim, row, time);
       else {
         this.#giveBacks.commitResult(claim, row, at.term);
