@@ -8,7 +8,7 @@ import { ServiceReplica } from './service-replica.ts';
 type Call = (...args: unknown[]) => unknown;
 type Rows = Record<'has' | 'get' | 'set' | 'update' | 'delete' | 'clear' | 'keys' | 'scan', Call>;
 type Script = (rows: Rows, context: Record<'schedule' | 'cancel', Call>) => unknown;
-type Place = 'on the leader' | 'on every replica' | 'before the activation';
+type Place = 'on the leader' | 'on every replica' | 'before the activation' | 'at activation 6';
 
 const list = (keys: unknown) => [...(keys as Iterable<string>)];
 
@@ -31,6 +31,7 @@ function run(script: Script, where: Place) {
   const service = defineService(declaration);
   const replica = new ServiceReplica(service, { maxCommandBytes: 10_000 });
   if (where === 'before the activation') replica.activation = 0;
+  if (where === 'at activation 6') replica.activation = 6;
   const warnings: string[] = [];
   diagnosticsOf(replica.machine)?.warnTo({ warn: (text) => warnings.push(text) });
   const execute = (name: keyof typeof declaration.commands) => {
@@ -174,6 +175,17 @@ it.each<[string, string, Script]>([
   ['empty options', '', (rows) => rows.clear({})],
 ])('%s is no mistake', (_, keys, script) => {
   expect(run(script, 'on the leader')).toEqual({ warnings: [], keys });
+});
+
+it.each<[string, string, Script]>([
+  ['delete', '', (rows) => Iterator.from(list(rows.keys())).forEach(rows.delete.bind(rows))],
+  ['has', 'ab', (rows) => Array.from('ab', rows.has, rows)],
+])('%s can be the callback of an iterator, except in an older entry', (method, keys, script) => {
+  expect(run(script, 'on the leader')).toEqual({ warnings: [], keys });
+  expect(run(script, 'on every replica')).toEqual({ warnings: [], keys });
+  expect(run(script, 'at activation 6').rejection).toContain(
+    `rows.${method} does not take an extra argument`,
+  );
 });
 
 it('a query is refused before the activation too, because no other replica runs it', () => {

@@ -356,6 +356,7 @@ export class Node implements SmaltiNode {
       voters,
       ephemeral,
       actionDrainTimeoutMs,
+      acceptsReplayedState: join.acceptReplayedState === true,
       ticket: join.ticket,
       preference,
       hasLogOfCluster: (other) => this.#storedClusters.holds(other, slot),

@@ -56,7 +56,8 @@ describe('replicas that all differ', () => {
     const { cluster } = await start(machine);
     const checkpoint = () => cluster.run(cluster.node('n1').group.checkpoints.take());
     const troubles = () => cluster.nodes.map(({ group }) => group.status().trouble);
-    await cluster.node('n1').commands.store();
+    // Other rows after the replay would stop the restarted node, but other results do not.
+    await cluster.node('n1').commands.draw();
     await expect(checkpoint()).rejects.toThrow('disputed');
     await restartWith(cluster, 'n2', machine);
     expect(troubles()).toEqual(Array(3).fill(expect.stringContaining('no majority agrees')));

@@ -170,9 +170,9 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   DIVERGED: {
     about: 'checkpoints',
     meaning:
-      'This node’s state differs from the majority’s. The node serves no requests until it has repaired the state.',
+      'This node’s state differs from the majority’s, or a replay has given another state than the node had. The node serves no requests until it has repaired the state.',
     advice:
-      'Try another node. If it happens again, the node stops: test its memory and disk, and check that the state machine is deterministic.',
+      'Try another node. If it happens again, the node stops: test its memory and disk, and check that the state machine is deterministic. After a replay, restore the edited handler, or set acceptReplayedState.',
   },
   ARCHIVE_FAILED: {
     about: 'checkpoints',

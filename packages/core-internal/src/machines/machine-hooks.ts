@@ -57,10 +57,20 @@ export type InputVerdict =
  */
 export type InputCheck = (call: DefinedCall, given: Uint8Array | null) => InputVerdict;
 
+/**
+ * Describes what the handlers have done that a replica has run in `apply`. An install changes neither member.
+ */
+export interface HandlerDigest {
+  readonly runs: number;
+  /** A number modulo 2 ** 64, which changes by the same amount between any two equal pairs of states. */
+  readonly sum: bigint;
+}
+
 /** Reports the mistakes of one replica's definition. No method changes the state. */
 export interface MachineDiagnostics {
   /** The newest activation whose rules the machine's package implements. An old package lacks it. */
   readonly activation?: number;
+  readonly digest: HandlerDigest;
   warnTo(logger: Pick<Logger, 'warn'>): void;
   /** Warns of stored maps that the definition does not declare. It reads the state. */
   checkMaps(): void;

@@ -5,10 +5,12 @@ import type { Logger, Snapshot, SnapshotItem } from '@smalti/core';
 import { NEWEST_ACTIVATION } from '@smalti/core/internal';
 import type { MachineDiagnostics } from '@smalti/core-internal';
 import { type HandlerTable, HIDDEN_PREFIX } from '../declaration/handler-table.ts';
+import { StateDigest } from '../store/state-digest.ts';
 import { decodeText, fromCharCodes } from '../values/binary-string.ts';
 
 export class Diagnostics implements MachineDiagnostics {
   readonly activation = NEWEST_ACTIVATION;
+  readonly digest = new StateDigest();
   /** The name of the last command, if its handler failed. */
   failedCommand: string | null = null;
   readonly #handlerTable: HandlerTable;

@@ -27,6 +27,8 @@ import { Diagnostics } from './diagnostics.ts';
 
 /** A command that was logged before this activation has run in spite of a mistake, and keeps that result. */
 const REFUSES_MISTAKES_SINCE = 6;
+/** Before this activation, `has` and `delete` refuse the index that an iterator passes to its callback. */
+const IGNORES_CALLBACK_INDEX_SINCE = 7;
 
 /**
  * Rejections are stored in client sessions, and so in checkpoints. This text must never change, or replicas
@@ -85,6 +87,9 @@ export class HandlerMachine implements DefinedMachine {
     if (/* mark: command-since */ since > version) throw new RejectCommand('version', NEEDS_VERSION_MESSAGE);
     const run = this.#findHandler('command', name, /* mark: handler-version */ version);
     const scope = this.createCommandScope();
+    scope.ignoresCallbackIndex = (applied.activation ?? 0) >= IGNORES_CALLBACK_INDEX_SINCE;
+    scope.digest = this.diagnostics.digest;
+    scope.digest.beginRun();
     let rejection: RejectCommand | null = null;
     const reject = (reason: string, message: string = reason): never => {
       rejection ??= new RejectCommand(String(reason), String(message));

@@ -58,9 +58,16 @@ export function describeInvalidRange(call: string, range: unknown): string | nul
   return `${call} does not take ${mistake}: it takes { prefix, from, reverse }. Use scan for to and limit`;
 }
 
+/**
+ * The helpers of an iterator and `Array.from` pass no collection after the index, as in
+ * `keys().forEach(cancel)`. After the key of `get`, a number may be meant as a default.
+ */
+export function isCallbackIndex(method: CheckedMethod, extra: unknown): boolean {
+  return typeof extra === 'number' && (method === 'has' || method === 'delete' || method === 'cancel');
+}
+
 function isCallback(method: CheckedMethod, extra: unknown, next: unknown): boolean {
-  // The `forEach` of an iterator passes no collection after the index, as in `keys().forEach(cancel)`.
-  if (method === 'cancel' && typeof extra === 'number') return true;
+  if (method === 'cancel' && isCallbackIndex(method, extra)) return true;
   try {
     if (method === 'set') return extra instanceof Map;
     return Array.isArray(next) || next instanceof Set || next instanceof Map;

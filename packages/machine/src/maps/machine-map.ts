@@ -3,11 +3,17 @@
 // copy.
 import { isOptionsObject, ServiceReason } from '@smalti/core-internal';
 import { PagedState } from '../store/paged-state.ts';
+import type { StateDigest } from '../store/state-digest.ts';
 import type { Store } from '../store/store.ts';
 import { borrowBytes, decodeText, encodeText, fromCharCodes } from '../values/binary-string.ts';
 import { decodeStored, encodeStored } from '../values/value-codec.ts';
 import { setOwn } from '../values/value-reader.ts';
-import { type CheckedMethod, describeExtraArgument, describeInvalidRange } from './extra-arguments.ts';
+import {
+  type CheckedMethod,
+  describeExtraArgument,
+  describeInvalidRange,
+  isCallbackIndex,
+} from './extra-arguments.ts';
 
 /** A value that was read from a map. It is a copy, so changing it would have no effect on the state. */
 export type Immutable<V> = V extends string | number | bigint | boolean | Date | Uint8Array
@@ -112,6 +118,10 @@ export interface ReadRecorder {
 /** Gives one handler call access to the store. It records writes, so that they can be rolled back. */
 export class HandlerScope {
   reads: ReadRecorder | null = null;
+  /** False for a logged command from before `has` and `delete` could be callbacks of an iterator. */
+  ignoresCallbackIndex = true;
+  /** Is set where every replica runs the handler. */
+  digest: StateDigest | null = null;
   /** The first exception for a use of this scope after its handler had returned, caught or not. */
   lateUse: { readonly thrown: unknown } | null = null;
   /** Logs a warning, once for each subject and replica. */
@@ -164,8 +174,12 @@ export class HandlerScope {
 
   #put(key: string, value: string | undefined): boolean {
     const { store } = this;
-    if (store instanceof PagedState) return this.#ensureSavepoint(store).put(key, value);
+    if (store instanceof PagedState) {
+      this.digest?.replace(key, store.get(key), value);
+      return this.#ensureSavepoint(store).put(key, value);
+    }
     const previous = store.put(key, value);
+    this.digest?.replace(key, previous, value);
     /* mark: records-undo */ this.#undoLog.push([key, previous]);
     return previous !== undefined;
   }
@@ -174,6 +188,8 @@ export class HandlerScope {
   clear(from: string, to: string): void {
     const { store } = this;
     if (store instanceof PagedState) {
+      // The rows may be too many to read, so the digest takes their number instead.
+      this.digest?.replace(from, `${store.count(from, to)} rows`, '0 rows');
       this.#ensureSavepoint(store).clear(from, to);
       return;
     }
@@ -184,6 +200,7 @@ export class HandlerScope {
   }
 
   rollBack(): void {
+    this.digest?.rollBack();
     this.#restoreSavepoint?.();
     for (const [key, previous] of this.#undoLog.splice(0).reverse()) this.#store?.put(key, previous);
   }
@@ -286,8 +303,8 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   protected checkExtra(method: CheckedMethod, extra: unknown, next?: unknown, name: string = method): void {
-    if (extra !== undefined)
-      this.scope.check(describeExtraArgument(`${this.#name}.${name}`, method, extra, next));
+    if (extra === undefined || (this.scope.ignoresCallbackIndex && isCallbackIndex(method, extra))) return;
+    this.scope.check(describeExtraArgument(`${this.#name}.${name}`, method, extra, next));
   }
 
   protected storeKey(key: string): string {

@@ -4,6 +4,7 @@
 import type { ApplyContext } from '@smalti/core';
 import type { WriteSet } from '../calls/write-set.ts';
 import type { TaskFailure } from '../declaration/service-types.ts';
+import { findPlainHook, isPlainHookUnrecoverable } from '../legacy/plain-hooks.ts';
 import { orderedInputCodec } from '../values/value-codec.ts';
 import { MAX_ERROR_LENGTH, maxInsertBytes, maxUpdateBytes, newTask, type Task, Tasks } from './tasks.ts';
 
@@ -12,11 +13,6 @@ const LONGEST_ERROR = '\uffff'.repeat(MAX_ERROR_LENGTH);
 /** The key of a hook whose task stays continues with that task's id. */
 const RETRYABLE_PREFIX = '@failure/of/';
 const UNRECOVERABLE_PREFIX = '@failure/unrecoverable/';
-/** Release 0.9.0 has stored both kinds of hooks under `@failure/INDEX.TIME`. */
-const PLAIN_KEYS = { pattern: /^@failure\/(\d+)\.\d+$/, from: '@failure/0', to: '@failure/:' };
-/** Only its input links such a hook to its task. The search must end well within the time limit. */
-const MAX_SEARCHED_HOOKS = 1_000;
-const MAX_SEARCHED_BYTES = 1024 * 1024;
 
 /** The flag is not stored in the input, because a strict schema of the hook would refuse it. */
 type StoredFailure = Omit<TaskFailure, 'isUnrecoverable'>;
@@ -60,17 +56,8 @@ export function scheduleHook(
 /** Returns the pending or failed hook of an earlier failure of this task, if it has one. */
 export function findHook(tasks: Tasks, { id, dueAt, nextAt }: Task): Task | undefined {
   const [hook] = tasks.withPrefix(`${RETRYABLE_PREFIX}${id}/`);
-  if (hook !== undefined || nextAt === dueAt) return hook;
-  let [count, bytes] = [0, 0];
-  for (const key of tasks.keysBetween(PLAIN_KEYS.from, PLAIN_KEYS.to)) {
-    if (++count > MAX_SEARCHED_HOOKS || bytes > MAX_SEARCHED_BYTES) break;
-    // An id starts with the index of the entry that scheduled the task, which precedes that of its hook.
-    if (!(Number(PLAIN_KEYS.pattern.exec(key)?.[1]) > Number.parseInt(id, 10))) continue;
-    const task = tasks.get(key) as Task;
-    if (readFailure(task)?.id === id) return task;
-    bytes += task.input.length;
-  }
-  return undefined;
+  // A new task has had no failure, and must not pay for the search.
+  return hook ?? (nextAt === dueAt ? undefined : findPlainHook(tasks, id));
 }
 
 /**
@@ -84,18 +71,11 @@ export function completeInput(tasks: Tasks, task: Task, input: unknown): unknown
   return isUnrecoverable === null || !isPlain ? input : { ...input, isUnrecoverable };
 }
 
-/** Returns null if the task is no hook. A plain key has no flag, but an unrecoverable task was deleted. */
+/** Returns null if the task is no hook. */
 function readIsUnrecoverable(tasks: Tasks, task: Task): boolean | null {
   if (task.key.startsWith(RETRYABLE_PREFIX)) return false;
   if (task.key.startsWith(UNRECOVERABLE_PREFIX)) return true;
-  const failure = PLAIN_KEYS.pattern.test(task.key) ? readFailure(task) : null;
-  return failure && tasks.get(failure.key)?.id !== failure.id;
-}
-
-/** Returns null for another task, to which a handler may have given the key of a hook. */
-function readFailure({ input }: Task): StoredFailure | null {
-  const failure = orderedInputCodec.decode(input) as StoredFailure | null | undefined;
-  return typeof failure?.key === 'string' && typeof failure.id === 'string' ? failure : null;
+  return isPlainHookUnrecoverable(tasks, task);
 }
 
 /**

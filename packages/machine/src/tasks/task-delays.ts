@@ -19,7 +19,7 @@ export function endOfDelay(call: string, time: number, delayMs: number): number 
     );
   if (isTimestamp(delayMs))
     throw new RangeError(
-      `cannot ${call} with the delay ${delayMs} ms, which is the timestamp of ${new Date(delayMs).toISOString()}: subtract the current time`,
+      `cannot ${call} with the delay ${delayMs} ms, which is the timestamp of ${new Date(delayMs).toISOString()}: subtract the current time. For a delay of over 30 years, schedule a command that schedules the rest`,
     );
   return end;
 }

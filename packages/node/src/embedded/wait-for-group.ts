@@ -77,9 +77,10 @@ export async function waitForGroup(
   try {
     await group.when.safe({ signal: over.signal });
   } catch (error) {
-    // The reason why a node has refused to bootstrap or to join is the error of its start.
+    // The reason why a node has refused to bootstrap, to join or to use its state is the error of its start.
     const { code, cause } = error as SmaltiError;
-    if (code === 'STOPPED' && cause instanceof SmaltiError && group.status().cluster === null) throw cause;
+    const hasStopped = code === 'STOPPED' && cause instanceof SmaltiError;
+    if (hasStopped && (cause.code === 'DIVERGED' || group.status().cluster === null)) throw cause;
     throw over.signal.aborted && !signal?.aborted ? over.signal.reason : error;
   } finally {
     unlisten();

@@ -52,6 +52,7 @@ export function joinOptions(
     ...(voters === undefined ? {} : { voters }),
     ephemeral,
     actionDrainTimeoutMs: settings.actionDrainTimeoutMs,
+    acceptReplayedState: settings.acceptReplayedState,
     preference,
     policy: settings.policy === 'none' ? null : autopilot(settings.autopilot),
     ...(cluster === null ? {} : { cluster }),

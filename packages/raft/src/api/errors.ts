@@ -334,6 +334,22 @@ export interface QuarantineReason {
   readonly at: Cursor;
   /** The error from reading the checkpoint at `at`, or null if the state diverged. */
   readonly damage: SmaltiError | null;
+  /** True if the replay has given another state at the entry `at` than this node had. */
+  readonly isReplay?: boolean;
+}
+
+export function describeReplayMismatch({ index }: Cursor): string {
+  return `the replay of the log has given another state at entry ${index} than this node had before its restart`;
+}
+
+const REPLAY_ADVICE =
+  'A handler of the state machine was edited, or is not deterministic. Restore the old handler, and add the change under a new `version`. ' +
+  'To keep the replayed state instead, as you must if a handler has read the clock, start with the option acceptReplayedState (--accept-replayed-state)';
+
+/** The node stops with this error if a replay has changed its state, and nothing can repair that. */
+export function replayMismatchError(at: Cursor, obstacle: string): SmaltiError {
+  const text = `${describeReplayMismatch(at)}, and ${obstacle}. ${REPLAY_ADVICE}`;
+  return new SmaltiError('DIVERGED', text, { details: { at, reason: 'replay' } });
 }
 
 /**
@@ -341,10 +357,14 @@ export interface QuarantineReason {
  * answer.
  */
 export function quarantinedError(
-  { at, damage }: QuarantineReason,
+  { at, damage, isReplay }: QuarantineReason,
   outcome: Outcome,
   id: CommandId | null = null,
 ): GroupError {
+  if (isReplay) {
+    const text = `${describeReplayMismatch(at)}, so it serves no requests until the other members have repaired it. ${REPLAY_ADVICE}`;
+    return commandError('DIVERGED', text, outcome, outcome === 'unknown' ? id : null);
+  }
   if (damage === null) return divergedError(at, outcome, id);
   const text =
     `this node has no state, and serves no requests until the checkpoint at ${showCursor(at)} or a newer one ` +

@@ -173,6 +173,12 @@ export interface JoinOptions<Command, Query, Result> {
    * milliseconds. Default: 4,000.
    */
   readonly actionDrainTimeoutMs?: number | undefined;
+  /**
+   * True to keep the state that a replay of a machine from `defineMachine` gives, even if it
+   * [differs](docs/reference/machines.md#a-replay-that-differs) from the state that this node had. Default
+   * false.
+   */
+  readonly acceptReplayedState?: boolean | undefined;
   /** The credential that this node sends with its request to join, for the leader's `checkJoiner`. */
   readonly ticket?: string;
   /**

@@ -42,6 +42,7 @@ import { isContinuedByLog } from './local-repair.ts';
 import { Pager, type PagerDeps } from './pager.ts';
 import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
+import { ReplayRepair } from './replay-repair.ts';
 import { UnsavedStates } from './unsaved-states.ts';
 import { CheckpointWriter } from './writer/checkpoint-writer.ts';
 
@@ -52,7 +53,7 @@ export interface CheckpointerDeps {
     'self' | 'platform' | 'consensus' | 'applied' | 'propose' | 'note' | 'fail' | 'wake'
   >;
   readonly options: ResolvedCheckpointOptions;
-  readonly log: Pick<GroupLog, 'base' | 'bytes'>;
+  readonly log: Pick<GroupLog, 'base' | 'last' | 'bytes'>;
   readonly driver: Pick<Driver, 'announceCheckpoint' | 'prune' | 'repair' | 'step'>;
   readonly skipsInLog: Pick<SkipsInLog, 'skipsAcross' | 'newestAgreed'>;
   readonly reports: MemberReports;
@@ -133,6 +134,8 @@ export class Checkpointer {
   /** The open checkpoint marker at the time when this node's checkpoint for it failed. */
   #failedMarker: OpenMarker | null = null;
   #lastRepair: LastRepair | null = null;
+  /** Null unless a replay has changed the state. */
+  #replayRepair: ReplayRepair | null = null;
   /** A checkpoint at or after this index must replace a damaged one. It is 0 if none was damaged. */
   #rewriteFromIndex = 0;
   #timer: Timer | null = null;
@@ -384,6 +387,8 @@ export class Checkpointer {
       this.#deps.context.wake();
       return 'this node must first save its own state, which diverged from the majority';
     }
+    if (this.#replayRepair?.filter(agreed) === null)
+      return `this node needs a checkpoint from entry ${this.#replayRepair.fromIndex} on`;
     // Only a quarantine keeps reads from going back in time.
     const isPassed = !this.isQuarantined && agreed.at.index <= this.#deps.context.applied().index;
     return isPassed ? `this node has already applied entry ${agreed.at.index}` : null;
@@ -398,6 +403,7 @@ export class Checkpointer {
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#lastOwnCheckpoint = start?.anchor ?? null;
     this.#lastOwnManifest = null;
+    this.#replayRepair = null;
     this.pager?.reset(start?.anchor.root);
     this.#lastRepair = null;
     if (start !== null && this.#quarantine.isUnreadable) this.#verifyRepair(start.anchor);
@@ -458,6 +464,18 @@ export class Checkpointer {
     this.#keptCheckpoints.loadedAt(anchor.at.index);
     this.#quarantine.onStateMissing(anchor, damage, this.#deps.context.platform.clock.now());
     this.#deps.context.wake();
+  }
+
+  /**
+   * Quarantines a state that a replay has changed, and requests a checkpoint from the other members.
+   * @param timeoutMs how long the node waits for a leader before it stops.
+   */
+  onReplayMismatch(at: Cursor, timeoutMs: number): void {
+    const { context, log } = this.#deps;
+    this.#replayRepair = new ReplayRepair(context, at, log.last.index, timeoutMs);
+    this.#writer.reset();
+    this.#quarantine.onReplayMismatch(at);
+    this.#waiters.failAll(this.#quarantine.reason as SmaltiError);
   }
 
   /**
@@ -620,8 +638,11 @@ export class Checkpointer {
       if (!this.isQuarantined && this.#writer.isIdle && this.#checkpointsInLog.openMarker === null)
         inMs = Math.min(inMs, this.#damageWatch.poll(now));
     }
-    const agreed = isUnreadable ? this.#newestAgreed() : this.#checkpointsInLog.agreed;
-    inMs = Math.min(inMs, this.#quarantine.poll(now, agreed));
+    const repair = this.#replayRepair;
+    const agreed = isUnreadable || repair !== null ? this.#newestAgreed() : this.#checkpointsInLog.agreed;
+    inMs = Math.min(inMs, this.#quarantine.poll(now, repair === null ? agreed : repair.filter(agreed)));
+    if (repair !== null)
+      inMs = Math.min(inMs, repair.poll(now, this.#deps.log.last.index, agreed, this.#checkpointsInLog));
     this.#armTimer(now + inMs);
   }
 
@@ -729,13 +750,17 @@ export class Checkpointer {
     const wanted = Math.max(
       this.#waiters.wantedIndex,
       this.#rewriteFromIndex,
+      this.#replayRepair?.fromIndex ?? 0,
       retriesConversion || this.pager?.wantsMarker(this.#checkpointsInLog) === true ? markerIndex + 1 : 0,
     ) as Index;
     const { progress } = this.#writer;
     const isWriting = openMarker !== null && progress !== null && sameCursor(progress.at, openMarker.at);
     // A quarantined node applies the checkpoint marker entry again after its repair, and may then succeed.
+    // After a mismatch of its replay, it needs that very checkpoint for its repair.
     const gaveUp =
-      openMarker !== null && openMarker === this.#failedMarker && this.#quarantine.reason === null;
+      openMarker !== null &&
+      (this.#replayRepair !== null ||
+        (openMarker === this.#failedMarker && this.#quarantine.reason === null));
     return {
       cut: hasRoot ? { marker: own.at.index, root: own.root } : null,
       ...this.formatChoice.report(),

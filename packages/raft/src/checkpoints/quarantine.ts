@@ -102,6 +102,11 @@ export class Quarantine {
     this.#enter({ at: agreed.at, damage: null });
   }
 
+  /** Called when a replay has given another state at `at` than this node had. */
+  onReplayMismatch(at: Cursor): void {
+    this.#enter({ at, damage: null, isReplay: true });
+  }
+
   /**
    * Called when the node starts without state because its checkpoint is unreadable. That checkpoint, or a
    * newer one, must then be installed.

@@ -64,6 +64,7 @@ export interface RuntimeOptions {
   readonly voters: number | null;
   readonly ephemeral: boolean;
   readonly actionDrainTimeoutMs: number;
+  readonly acceptsReplayedState?: boolean;
   readonly ticket?: string | undefined;
   readonly checkJoiner?: ((id: PeerId, ticket: string) => Promise<void>) | undefined;
   readonly preference: Preference;

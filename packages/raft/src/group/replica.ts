@@ -8,6 +8,7 @@ import {
   type SnapshotStore,
 } from '@smalti/core';
 import { memberId } from '@smalti/core/internal';
+import { diagnosticsOf } from '@smalti/core-internal';
 import type { CheckpointReport } from '@smalti/wire/internal';
 import { AncestryKeeper } from '../ancestry/ancestry-keeper.ts';
 import { Retry } from '../async/retry.ts';
@@ -39,6 +40,7 @@ import { CommitWatch } from '../status/commit-watch.ts';
 import { StallDetector } from '../status/stall-detector.ts';
 import { ClockWatch } from './clock-watch.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
+import { ReplayGuard } from './replay-guard.ts';
 import { ReplicaWork } from './replica-work.ts';
 
 /**
@@ -74,6 +76,8 @@ export class Replica implements ReplicaComponents {
   readonly crowding: CrowdingWatch;
   readonly #group: GroupComponents;
   readonly #skipsInLog: SkipsInLog;
+  /** Null for a hand-written machine. */
+  readonly #replayGuard: ReplayGuard | null;
   readonly #reports: MemberReports;
   readonly #versionRaiser: VersionRaiser;
   readonly #ticker: Ticker;
@@ -95,6 +99,11 @@ export class Replica implements ReplicaComponents {
     const identity = createLeaderIdentity(group);
     this.driver = this.#makeDriver(lastStamp, identity);
     this.#skipsInLog = new SkipsInLog(this.driver);
+    const digest = diagnosticsOf(machine.inner)?.digest;
+    this.#replayGuard =
+      digest === undefined
+        ? null
+        : new ReplayGuard(group, digest, genesisEntry.genesis.cluster, this.#skipsInLog);
     this.applier = this.#makeApplier();
     this.#reports = new MemberReports(group, repeatMs);
     this.checkpoints = this.#makeCheckpointer(restored);
@@ -223,6 +232,8 @@ export class Replica implements ReplicaComponents {
   #makeApplier(): Applier {
     const group = this.#group;
     const { machine, log, network, checkpoints } = group.options;
+    const replayCheck = this.#replayGuard?.check;
+    const mayHold = checkpoints?.paging != null || replayCheck?.isChecking === true;
     return new Applier({
       machine,
       log,
@@ -234,13 +245,18 @@ export class Replica implements ReplicaComponents {
       platform: group.platform,
       driver: this.driver,
       onSyncEntryApplied: (payload, at) => group.sync?.onSyncEntryApplied(payload, at),
-      ...(checkpoints?.paging == null ? {} : { mayApply: () => this.#mayApply() }),
+      ...(mayHold && { mayApply: () => this.#mayApply() }),
       onEntryApplied: (entry) => {
         this.ancestry.inLog.onEntryApplied(entry);
+        replayCheck?.onEntryApplied(entry);
         this.checkpoints?.onEntryApplied(entry);
       },
-      onInstalled: (at, time) => this.ancestry.inLog.onInstalled(at, time),
+      onInstalled: (at, time) => {
+        this.ancestry.inLog.onInstalled(at, time);
+        replayCheck?.onInstalled(at);
+      },
       applied: (at) => {
+        if (!machine.isDamaged) replayCheck?.onApplied(at);
         group.staleness.applied(at.index);
         group.reads.applied(at.index);
         this.#updatePosition('applied', at);
@@ -252,6 +268,7 @@ export class Replica implements ReplicaComponents {
   }
 
   #mayApply(): boolean {
+    if (this.#replayGuard?.holdsApplying) return false;
     return this.#replayLag?.holdsApplying !== true && (this.checkpoints?.pager?.mayApply() ?? true);
   }
 
@@ -326,7 +343,10 @@ export class Replica implements ReplicaComponents {
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
       describeSyncLimit: () => group.sync?.compactionLimit ?? null,
       quarantine: (why) => group.shutdown.quarantine(why),
-      emit: (what) => group.events.emit({ type: 'checkpoint', ...what }),
+      emit: (what) => {
+        if (what.stage === 'diverged') this.#replayGuard?.check.onDiverged();
+        group.events.emit({ type: 'checkpoint', ...what });
+      },
     });
   }
 
@@ -641,6 +661,7 @@ export class Replica implements ReplicaComponents {
   }
 
   close(why: SmaltiError): void {
+    this.#replayGuard?.check.close();
     this.skips.close(why);
     this.ancestry.close(why);
     this.installer?.close();

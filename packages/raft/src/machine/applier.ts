@@ -88,8 +88,8 @@ export interface ApplierDeps {
   /** Called when a sync strategy's entry is applied. Such an entry does not change the state machine. */
   onSyncEntryApplied(payload: Uint8Array, at: Cursor): void;
   /**
-   * Present with paging. After it has returned false, nothing is applied until the next call of `advance` or
-   * `resume`.
+   * Present with paging, and while a replay is checked. After it has returned false, nothing is applied until
+   * the next call of `advance` or `resume`.
    */
   readonly mayApply?: () => boolean;
   /** Called right after an entry is applied, before the next one. */

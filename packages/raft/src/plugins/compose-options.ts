@@ -40,6 +40,7 @@ const JOIN_OPTIONS: OptionNames<AnyJoinOptions> = {
   voters: true,
   ephemeral: true,
   actionDrainTimeoutMs: true,
+  acceptReplayedState: true,
   ticket: true,
   checkJoiner: true,
   preference: true,

@@ -7,6 +7,7 @@ import {
   type MemberKey,
   toHex,
 } from '@smalti/core';
+import { decodeStateDigests, encodeStateDigests, type StateDigests } from '../formats/state-digests.ts';
 
 /**
  * A generation identifies a point in the history of a data directory. A copy of the directory that was made
@@ -40,6 +41,8 @@ export interface GenerationRecord {
    * lacks this field, so a group may have no inputs.
    */
   readonly groupIdInputs?: readonly GroupIdInputs[];
+  /** The most recently updated cluster comes last. Older releases ignore this field, and drop it. */
+  readonly digests?: readonly StateDigests[];
 }
 
 /** The signatures from which the ids of some groups were derived. */
@@ -63,6 +66,8 @@ const MAX_PEER_GENERATIONS = 1024;
 const MAX_GENESIS_BYTES = 64 * 1024;
 /** The maximum number of sets of group id inputs, of which the newest are kept. */
 const MAX_GROUP_ID_INPUTS = 64;
+/** The maximum number of clusters with digests, of which the most recently updated are kept. */
+const MAX_DIGESTED_CLUSTERS = 256;
 const GROUP_ID_PREFIX_BYTES = 8;
 const VERSION = 1;
 const NONCE_BYTES = 8;
@@ -114,6 +119,7 @@ export function encodeGenerationRecord({
   recoveredGroups,
   genesisFrames,
   groupIdInputs = [],
+  digests = [],
 }: GenerationRecord): Uint8Array {
   const writer = new ByteWriter(1024);
   writer.varint(VERSION);
@@ -127,13 +133,14 @@ export function encodeGenerationRecord({
   for (const group of recoveredGroups ?? []) writer.raw(fromHex(group));
   writer.varint(genesisFrames.length);
   for (const frame of genesisFrames) writer.bytes(frame);
-  if (groupIdInputs.length > 0) writer.varint(groupIdInputs.length);
+  if (groupIdInputs.length + digests.length > 0) writer.varint(groupIdInputs.length);
   for (const { machine, strategies, groups } of groupIdInputs) {
     writer.text(machine).varint(strategies.length);
     for (const signature of strategies) writer.text(signature);
     writer.varint(groups.length);
     for (const prefix of groups) writer.raw(fromHex(prefix));
   }
+  if (digests.length > 0) writer.bytes(encodeStateDigests(digests.slice(-MAX_DIGESTED_CLUSTERS)));
   return writer.finish();
 }
 
@@ -161,12 +168,15 @@ export function decodeGenerationRecord(bytes: Uint8Array): GenerationRecord {
     const groupIdInputs = Array.from({ length: reader.remaining > 0 ? reader.varint() : 0 }, () =>
       readGroupIdInputs(reader),
     );
+    // Records from release 0.9.0 end here.
+    const digests = reader.remaining > 0 ? decodeStateDigests(reader.bytes()) : [];
     return {
       own,
       known,
       recoveredGroups: groups === 0 ? null : sure,
       genesisFrames,
       ...(groupIdInputs.length > 0 ? { groupIdInputs } : {}),
+      ...(digests.length > 0 ? { digests } : {}),
     };
   } catch (error) {
     if (error instanceof DecodeError) return EMPTY_RECORD;

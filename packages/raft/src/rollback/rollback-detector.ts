@@ -1,5 +1,6 @@
 import {
   type Clock,
+  type ClusterId,
   type GroupId,
   type MemberKey,
   type NodeRecord,
@@ -8,6 +9,7 @@ import {
   type Timer,
   toHex,
 } from '@smalti/core';
+import type { StateDigests } from '../formats/state-digests.ts';
 import {
   coversGroup,
   decodeGenerationRecord,
@@ -155,6 +157,20 @@ export class RollbackDetector {
     };
     if (this.#timer === null) this.#record = record;
     else this.#updateRecord(record);
+  }
+
+  digestsOf(cluster: ClusterId): StateDigests | undefined {
+    return this.#record.digests?.find((each) => each.cluster === cluster);
+  }
+
+  /** Replaces the digests of one cluster. */
+  storeDigests(digests: StateDigests): void {
+    if (this.#closed) return;
+    const others = this.#record.digests?.filter(({ cluster }) => cluster !== digests.cluster) ?? [];
+    this.#updateRecord({
+      ...this.#record,
+      digests: digests.points.length > 0 ? [...others, digests] : others,
+    });
   }
 
   /** The newest generation that may be sent to peers, or null. */

@@ -2,11 +2,14 @@ import {
   type Bond,
   cursor,
   type Entry,
+  fromHex,
   type GroupId,
   type GroupLog,
   type MemberKey,
   type NodeRecord,
   SmaltiError,
+  toClusterId,
+  toHex,
 } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import type { Greeting, Mark } from '@smalti/wire/internal';
@@ -16,6 +19,7 @@ import { Bonds } from '../../src/peers/bonds.ts';
 import { GenerationExchange, type GenerationExchangeDeps } from '../../src/rollback/generation-exchange.ts';
 import {
   decodeGenerationRecord,
+  EMPTY_RECORD,
   encodeGenerationRecord,
   type Generation,
   type GenerationRecord,
@@ -346,4 +350,31 @@ it('a record keeps the newest genesis entries that fit', () => {
   const older = encodeGenerationRecord({ ...record, genesisFrames: [] }).slice(0, -1);
   expect(decodeGenerationRecord(older)).toEqual({ ...record, genesisFrames: [] });
   expect(withGenesisFrame(kept, new Uint8Array(100_000))).toHaveLength(1);
+});
+
+describe('the digests in the node record', () => {
+  const cluster = toClusterId('c3'.repeat(16));
+  const points = [
+    { at: cursor(0, 0), digest: 0n },
+    { at: cursor(2, 300), digest: 0xfedc_ba98_7654_3210n },
+  ];
+  const record = { ...EMPTY_RECORD, own: [OTHER], digests: [{ cluster, kind: 1, points }] };
+  /** Release 0.9.0 reads the first line, and ignores the rest. */
+  const SAMPLE = [
+    '0101070123456789abcdef00000000',
+    `2801${cluster}0102`,
+    '00000000000000000000',
+    'ac0202fedcba9876543210',
+  ].join('');
+
+  it('keep their stored form', () => {
+    expect(toHex(encodeGenerationRecord(record))).toBe(SAMPLE);
+    expect(decodeGenerationRecord(fromHex(SAMPLE))).toEqual(record);
+  });
+
+  it('do not cost the generations if they cannot be read', () =>
+    expect(decodeGenerationRecord(fromHex(SAMPLE.replace('2801', '2802')))).toEqual({
+      ...EMPTY_RECORD,
+      own: [OTHER],
+    }));
 });

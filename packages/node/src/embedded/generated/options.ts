@@ -104,6 +104,8 @@ export interface MemberOptions {
   readonly directoryTimeoutMs?: number | string;
   /** Start although the data directory cannot be locked, as on a file system without locks. You must then ensure that no second process opens it, which would corrupt the data. */
   readonly allowUnlockedDirectory?: boolean;
+  /** Start although the replay of a machine from defineMachine gives another state than this node had, as after an edit of a handler. Acknowledged results then change. Remove the setting after that start. */
+  readonly acceptReplayedState?: boolean;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
   /** Limits on commands, buffers and connections. */

@@ -119,7 +119,7 @@ export class CheckpointerNode {
       draftTable: () => [],
       context,
       options: resolveCheckpointOptions({ ...options, store: this.store }, { durable: this.isLogDurable }),
-      log: {
+      log: { last: ORIGIN,
         bytes: 0,
         base: ORIGIN,
       },

@@ -282,7 +282,7 @@ export class Deployment {
         for (const call of calls) if (call.mayRun) this.#recordOffer(node, call, code, watchdog);
         const commands = prepare(calls, maxBytes);
         // A handler that creates a promise keeps its round open for a turn, in which any fault can strike.
-        if (commands.length > 0 && (calls[0]?.context.at.index ?? 0) % 3 === 0)
+        if (this.mails === null && commands.length > 0 && (calls[0]?.context.at.index ?? 0) % 3 === 0)
           onProvisional?.(() => commands);
         return commands;
       };
