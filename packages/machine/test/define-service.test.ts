@@ -293,7 +293,9 @@ describe('a round', () => {
       call(() => {
         for (let i = 0; i < count; i++) onPromise?.(promise);
       });
-    new ServiceReplica(service, { watchdog }).round(createPromises(60_000), createPromises(1));
+    const replica = new ServiceReplica(service, { watchdog });
+    expect(replica.round(createPromises(60_000), createPromises(1))).toHaveLength(1);
+    replica.round(createPromises(1));
     expect(watchedCount).toBe(50_001);
   });
 
