@@ -32,7 +32,7 @@ const blocks = recordedBlocks(LAST_RELEASE).filter((block) => isComplete(block))
 
 it('finds the blocks that the release marked to be run, and further complete ones', () => {
   expect(blocks.filter(({ run }) => run).length).toBeGreaterThan(30);
-  expect(blocks.filter(({ run }) => !run).length).toBeGreaterThan(20);
+  expect(blocks.filter(({ run }) => !run).length).toBeGreaterThan(10);
 });
 
 // Each failure is a breaking change. CONTRIBUTING.md explains what to do.

@@ -1,4 +1,5 @@
 /** Opens and continues the samples of 0.9.0, whose logs begin before activation 6. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeAddress } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
@@ -120,10 +121,10 @@ describe.each(['machine', 'service'] as const)('the ledger as a %s', (definition
       '..',
       `ledger${definition === 'service' ? '-service' : ''}.ts`,
     );
-    await mustRun(PROGRAM, 'restore', at(name), '--data', at('restored'), '--config', config);
-    await using member = new LibraryProcess(LIBRARY_0_9.today);
-    await member.call('openLedger', definition, { data: at('restored') });
-    expect(await member.call('readLedger')).toEqual(state);
+    writeFileSync(at('key'), LEDGER_KEY, { mode: 0o600 });
+    const node = ['--id', 'n1', '--listen', await freeAddress(), '--key-file', at('key')];
+    await mustRun(PROGRAM, 'restore', at(name), '--data', at('restored'), '--config', config, ...node);
+    expect(await (await start('restored')).call('readLedger')).toEqual(state);
   });
 });
 
