@@ -1,6 +1,6 @@
 import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Example, extractExamples } from '@smalti/repo-checks';
+import { type Example, extractExamples, readComments } from '@smalti/repo-checks';
 import { type Release, recordedFile, recordedJson, recordFolder, unpack } from './released.ts';
 
 /** The plugins that depend only on the contracts: log and checkpoint stores, a transport, and a platform. */
@@ -21,7 +21,7 @@ export function recordedBlocks(release: Release): Example[] {
 
 /** Returns the file of a code block, relative to the folder of {@link unpackSources}. */
 export function fileOfBlock({ path, line }: Example): string {
-  return `sources/blocks/${path.replace(/\.md$/, '').replaceAll('/', '-')}-${line}.ts`;
+  return `sources/blocks/${path.replace(/\.(md|ts)$/, '').replaceAll('/', '-')}-${line}.ts`;
 }
 
 /**
@@ -50,8 +50,10 @@ function copySources(source: string, folder: string): void {
     cpSync(from, to, { recursive: true, filter });
   }
   const userDocs = { cwd: source, exclude: ['docs/internals/**'] };
-  const blocks = globSync(['README.md', 'docs/**/*.md', 'packages/*/README.md'], userDocs)
+  const pages = globSync(['README.md', 'docs/**/*.md', 'packages/*/README.md'], userDocs)
     .sort()
-    .flatMap((path) => extractExamples({ path, text: readFileSync(join(source, path), 'utf8') }));
+    .map((path) => ({ path, text: readFileSync(join(source, path), 'utf8') }));
+  // The API reference has the examples of the doc comments.
+  const blocks = [...pages, ...readComments(source)].flatMap(extractExamples);
   writeFileSync(join(folder, 'blocks.json'), JSON.stringify(blocks, null, 2));
 }
