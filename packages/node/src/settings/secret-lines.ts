@@ -7,6 +7,7 @@ import { findShellTypo } from './typing-hints.ts';
 
 /** Key files are read as bytes, so a byte order mark and the zero bytes of UTF-16 may precede the `#`. */
 const COMMENT_PATTERN = /^(?:ï»¿|ÿþ|þÿ)?[\s\0]*#/;
+const HEX_PATTERN = /^[\da-f]+$/i;
 
 export const NEW_SECRET_ADVICE =
   'generate one with: node -p "crypto.randomBytes(32).toString(\'hex\')" > FILE, and copy it to all members';
@@ -58,6 +59,8 @@ const DECORATED_LINES: readonly (readonly [RegExp, string])[] = [
 
 /** A shorter line after a full one counts as its end even if it lacks the padding of base64. */
 const MIN_UNPADDED_LENGTH = 16;
+/** A line of 128 bits, in hex or base64, is a secret that nobody can guess, even if it ends a wrapped one. */
+const MIN_STRONG_DIGITS = { hex: 32, base64: 22 };
 
 /** The kind `password` includes tokens. Both are compared without their quotation marks. */
 type SecretKind = 'password' | 'key';
@@ -72,14 +75,23 @@ export function describeWeakLine(text: string, kind: SecretKind): string | null 
     const flaw = isComment ? undefined : GUESSABLE_LINES.find(([pattern]) => pattern.test(bare))?.[1];
     if (flaw !== undefined) return `${name} counts as a secret, although ${flaw}`;
   }
-  return describeWrapping(lines.map(({ line }) => line.replace(/^["']|["']$/g, '')));
+  return describeWrapping(unquoted(lines), isGuessableEnd);
+}
+
+function isGuessableEnd(line: string): boolean {
+  return line.replace(/=+$/, '').length < MIN_STRONG_DIGITS[HEX_PATTERN.test(line) ? 'hex' : 'base64'];
+}
+
+function unquoted(lines: readonly { readonly line: string }[]): string[] {
+  return lines.map(({ line }) => line.replace(/^["']|["']$/g, ''));
 }
 
 /**
  * Describes the lines that are probably not read as their author intended. The result never shows a secret.
  */
 export function secretWarnings(text: string, kind: SecretKind): string[] {
-  return parseLines(text, kind).flatMap(({ name, line, bare, isComment }) => {
+  const lines = parseLines(text, kind);
+  const warnings = lines.flatMap(({ name, line, bare, isComment }) => {
     if (isComment)
       return /^#(?=.*[a-z\d])\S{8,}$/i.test(line)
         ? `${name} looks like a secret, but is ignored as a comment: put a space after the #, or see docs/reference/access.md`
@@ -87,6 +99,7 @@ export function secretWarnings(text: string, kind: SecretKind): string[] {
     const slip = DECORATED_LINES.find(([pattern]) => pattern.test(bare))?.[1] ?? findShellTypo(bare);
     return slip === null ? [] : `all of ${name} is used as a secret, although ${slip}`;
   });
+  return warnings.concat(describeWrapping(unquoted(lines)) ?? []);
 }
 
 function parseLines(text: string, kind: SecretKind) {
@@ -103,9 +116,14 @@ function parseLines(text: string, kind: SecretKind) {
 /**
  * Describes a secret that its generator has wrapped; null if there is none. `openssl` wraps at 64 columns,
  * `base64` and `basenc` at 76, and `xxd -p` at 60.
+ *
+ * @param isReported selects secrets by their last line.
  */
-export function describeWrapping(lines: readonly string[]): string | null {
-  const at = lines.findIndex((tail, index) => isWrapped(lines[index - 1] ?? '', tail));
+export function describeWrapping(
+  lines: readonly string[],
+  isReported: (tail: string) => boolean = () => true,
+): string | null {
+  const at = lines.findIndex((tail, index) => isWrapped(lines[index - 1] ?? '', tail) && isReported(tail));
   if (at < 0) return null;
   return `line ${at + 1} looks like the end of a wrapped line, but counts as a secret of its own: write each secret on one line, and put an empty line between two secrets`;
 }
@@ -115,7 +133,7 @@ function isWrapped(head: string, tail: string): boolean {
   if (tail.length === head.length && !tail.endsWith('=')) return false;
   const isShort = tail.length < MIN_UNPADDED_LENGTH;
   // The usual secret has 64 hex digits, and another one may follow it.
-  if (/^[\da-f]+$/i.test(head)) return /^[\da-f]+$/i.test(tail) && (head.length !== 64 || isShort);
+  if (HEX_PATTERN.test(head)) return HEX_PATTERN.test(tail) && (head.length !== 64 || isShort);
   const isBase64 = /^[\w+/-]+\n[\w+/-]+=*$/.test(`${head}\n${tail}`);
   return isBase64 && (isShort || (head.length !== 60 && tail.length % 4 === 0));
 }

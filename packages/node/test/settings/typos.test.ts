@@ -51,6 +51,9 @@ describe('a node refuses', () => {
     [`${SECRET}ABCDEFGHIJKL\r\nabcd\r\n`, 'wrapped'],
     [`${HEX.slice(4)}\nabcd`, 'wrapped'],
     [`${HEX}\nabcd`, 'wrapped'],
+    [`${SECRET}\n${SECRET.slice(44)}`, 'wrapped'],
+    [`${HEX.slice(4)}\n${HEX.slice(34)}`, 'wrapped'],
+    [`${SECRET}\n${SECRET.slice(20)}\n${SECRET}\nabc=`, 'line 4 looks like the end'],
     ['// production\nhunter2', 'line 1 counts as a secret'],
     ['{\n"password": "hunter2"\n}', 'JSON'],
     ['# put the password here\n', 'no other line'],
@@ -62,7 +65,7 @@ describe('a node refuses', () => {
   });
 
   it.each([
-    ['SMALTI_TICKET_KEY', `${SECRET}\n${SECRET.slice(24)}`, 'wrapped'],
+    ['SMALTI_TICKET_KEY', `${SECRET}\n${SECRET.slice(40)}`, 'wrapped'],
     ['SMALTI_TOKEN', '$(SMALTI_ADMIN_TOKEN)', 'not expanded'],
   ])('%s=%j', async (name, text, cause) => {
     await expect(collectWarnings({ [name]: text })).rejects.toThrow(cause);
@@ -74,6 +77,8 @@ describe('a node starts with a warning', () => {
     ['hunter2 # rotated in May', 'includes a comment'],
     ['SMALTI_PASSWORD=hunter2', 'name of a setting'],
     ['old\n#hunter2hunter2', 'ignored as a comment'],
+    [`${SECRET}\n${SECRET.slice(21)}=`, 'wrapped'],
+    [`${HEX.slice(4)}\n${HEX.slice(32)}`, 'wrapped'],
   ])('for the passwords %j', async (text, cause) => {
     for (const environment of [{ SMALTI_PASSWORD: text }, { SMALTI_PASSWORD_FILE: file(text) }])
       expect(await collectWarnings(environment)).toEqual([expect.stringContaining(cause)]);
@@ -85,6 +90,7 @@ describe('a node starts with a warning', () => {
     ['truncated', PEM + PEM.slice(0, 60)],
     ['entry 2 of the JWK set', `{"keys":[${JWK},{"kty":"oct","k":"abcd"}]}`],
     ['quotation marks', `"${SECRET}"`],
+    ['wrapped', `${SECRET}\n${SECRET.slice(21)}=`],
   ])('for ticket keys: %s', async (cause, text) => {
     for (const environment of [{ SMALTI_TICKET_KEY: text }, { SMALTI_TICKET_KEY_FILE: file(text) }])
       expect(await collectWarnings(environment)).toEqual([expect.stringContaining(cause)]);
@@ -94,6 +100,12 @@ describe('a node starts with a warning', () => {
     expect(await collectWarnings({ SMALTI_TOKEN: SECRET, SMALTI_ADMIN_TOKEN_FILE: file(HEX) })).toEqual([
       expect.stringContaining('SMALTI_TOKEN is ignored'),
     ]);
+  });
+
+  it('for a wrapped group key whose last line has 128 bits, as from openssl rand -base64 64', () => {
+    const text = `${SECRET}\n${SECRET.slice(42)}==\n`;
+    for (const keys of [readKeyFile(file(text)), parseKeyOption(text)])
+      expect(keys).toMatchObject({ weakness: null, warning: expect.stringContaining('wrapped') });
   });
 
   it('for a misread group key', () => {

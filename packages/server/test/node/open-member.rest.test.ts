@@ -93,7 +93,7 @@ it.each([
 });
 
 it('refuses a key that can be guessed, unless an existing group uses it', async () => {
-  const [strong, wrapped] = ['k'.repeat(64), `${'k'.repeat(64)}\n${'t'.repeat(22)}==`];
+  const [strong, wrapped] = ['k'.repeat(64), `${'k'.repeat(64)}\n${'t'.repeat(18)}==`];
   await expect(open({ key: wrapped })).rejects.toThrow(/^key: line 2 looks like the end of a wrapped line/);
   const first = await open({ id: 'a', key: strong });
   await first.close();
