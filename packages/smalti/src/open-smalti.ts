@@ -134,7 +134,8 @@ async function openShared(options: Partial<MemberOptions> = {}): Promise<AsyncDi
   global[SHARED_INSTANCES] ??= new Map();
   const data: unknown = Reflect.get(Object(options), 'data');
   // An unset variable must be refused, and not select the instance in memory.
-  if ('data' in Object(options) && typeof data !== 'string') return (await open(options)).api;
+  const isInMemory = data === undefined && (!('data' in Object(options)) || options.inMemory === true);
+  if (typeof data !== 'string' && !isInMemory) return (await open(options)).api;
   const name = typeof data === 'string' ? resolve(data) : null;
   const again = () => open(options);
   const earlier = global[SHARED_INSTANCES].get(name);

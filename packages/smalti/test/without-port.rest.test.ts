@@ -193,6 +193,11 @@ describe('sharedSmalti', () => {
     await expect(sharedSmalti({ data: undefined as never })).rejects.toMatchObject({ code: 'BAD_OPTION' });
   });
 
+  it('shares the instance in memory with a call that has inMemory and an unset data', async () => {
+    await using instance = await sharedSmalti();
+    expect(await sharedSmalti({ data: undefined as never, inMemory: true })).toBe(instance);
+  });
+
   it('opens again after a failure', async () => {
     await expect(sharedSmalti({ key: 'short' })).rejects.toMatchObject({ code: 'BAD_OPTION' });
     await (await sharedSmalti()).close();

@@ -34,11 +34,12 @@ export function memberSettings(
   checkAccess(source, options);
   const common = { ...commonSettings(source), origin: source.origin, keyFile: 'the key option' };
   const { logStore, checkpointStore, transport } = common.plugins ?? {};
-  // An option that is present but undefined is usually an unset environment variable. It must not silently
-  // disable the peer port or persistence.
   const hasPort =
-    PEER_PORT_OPTIONS.some((name) => name in options) || transport !== undefined || usesDiscovery(common);
-  const hasData = 'data' in options || hasPort || logStore !== undefined || checkpointStore !== undefined;
+    PEER_PORT_OPTIONS.some((name) => isGiven(options, name)) ||
+    transport !== undefined ||
+    usesDiscovery(common);
+  const hasData =
+    isGiven(options, 'data') || hasPort || logStore !== undefined || checkpointStore !== undefined;
   const requireData = () => (hasData ? source.require('data', 'set the data directory of this process') : '');
   checkMemory(source, hasData);
   if (!hasPort) {
@@ -76,6 +77,14 @@ function findEmptyPeerOption(source: SettingsSource, options: Partial<MemberOpti
   if (source.get('peerAddresses').length > 0) return undefined;
   if ('discovery' in Object(options.plugins)) return 'plugins.discovery';
   return ['peers', 'join', 'discover'].find((name) => name in options);
+}
+
+/**
+ * An option that is present but undefined is usually an unset environment variable. It counts as given, so
+ * that it cannot silently disable the peer port or persistence, unless `inMemory` asks for just that.
+ */
+function isGiven(options: Partial<MemberOptions>, name: keyof MemberOptions): boolean {
+  return options.inMemory === true ? options[name] !== undefined : name in options;
 }
 
 /**
@@ -124,7 +133,7 @@ function checkAccess(source: SettingsSource, options: Partial<MemberOptions>): v
 export function parseKeys(options: Partial<MemberOptions>): GroupKeys {
   const key = SettingsSource.fromOptions(options).get('key');
   if (key !== undefined && key.length > 0) return parseKeyOption(key);
-  if (key === undefined && !('listen' in options)) return NO_KEY;
+  if (key === undefined && !isGiven(options, 'listen')) return NO_KEY;
   const advice =
     'generate one with node -p "crypto.randomBytes(32).toString(\'hex\')", and pass the same key to all processes of the group';
   throw new UsageError('key', undefined, `is missing: ${advice}`);

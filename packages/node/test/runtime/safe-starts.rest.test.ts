@@ -7,7 +7,7 @@ import { directoryArchive, openDisk } from '@smalti/platform-node';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { beginRestore, finishRestore } from '../../src/data-directory/restore-target.ts';
-import { memberSettings } from '../../src/embedded/member-options.ts';
+import { memberSettings, parseKeys } from '../../src/embedded/member-options.ts';
 import { openMember } from '../../src/embedded/open-member.ts';
 import { nodeSettings } from '../../src/settings/node-settings.ts';
 
@@ -94,10 +94,15 @@ describe('a member without data', () => {
     expect(() => memberSettings({ inMemory: false })).toThrow(/data: is missing/);
   });
 
-  it.each([{ data: 'data' }, { data: undefined as never }, { listen: '127.0.0.1:9001' }])(
-    'refuses inMemory beside %o',
-    (options) =>
-      expect(() => memberSettings({ ...options, inMemory: true })).toThrow(/inMemory: cannot be given/),
+  it('accepts undefined options beside inMemory, and only there', () => {
+    const unset = { data: undefined, listen: undefined, peers: undefined, key: undefined } as object;
+    expect(memberSettings({ ...unset, inMemory: true })).toMatchObject({ data: '', listen: '' });
+    expect(parseKeys({ ...unset, inMemory: true })).toEqual(parseKeys({}));
+    expect(() => memberSettings({ ...unset, inMemory: false })).toThrow('is missing');
+  });
+
+  it.each([{ data: 'data' }, { listen: '127.0.0.1:9001' }])('refuses inMemory beside %o', (options) =>
+    expect(() => memberSettings({ ...options, inMemory: true })).toThrow(/inMemory: cannot be given/),
   );
 });
 
