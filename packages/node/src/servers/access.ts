@@ -3,6 +3,17 @@ import type { TicketValidator } from '@smalti/core';
 import { hostNameOf, isLoopback } from '../network/address.ts';
 import { areSameSecret, digestOfSecret, type SecretDigest } from './secrets.ts';
 
+/** Public DNS has none of these names, so a web page on the internet cannot point one at a node. */
+const PRIVATE_NAME_PATTERN = /^[^.]+$|\.(?:internal|svc|cluster\.local)$/;
+/** A request with one of these headers comes from a web page or through a reverse proxy. */
+const INDIRECT_HEADERS = ['origin', 'forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip'];
+
+/** The headers of an HTTP request, by their names in lower case. */
+interface RequestHeaders {
+  readonly host?: string | undefined;
+  readonly [name: string]: unknown;
+}
+
 /**
  * Decides which clients may use a node. A client needs a password or a ticket. If no password is set, all
  * clients are allowed, or only local clients in protected mode.
@@ -14,6 +25,7 @@ export class Access {
   tickets: TicketValidator | null = null;
   #passwordDigests: readonly SecretDigest[] = [];
   readonly #allowedHosts: ReadonlySet<string | null>;
+  readonly #allowsAnonymous: boolean;
   /** Most requests repeat this `Host` header, and need not be parsed. */
   #lastServedHost: string | null = null;
 
@@ -21,7 +33,9 @@ export class Access {
     passwords: readonly string[] = [],
     protectedMode = false,
     allowedHosts: readonly string[] = [],
+    allowAnonymous = false,
   ) {
+    this.#allowsAnonymous = allowAnonymous;
     this.#allowedHosts = new Set(allowedHosts.map(hostNameOf));
     this.protectedMode = protectedMode;
     this.accept(passwords);
@@ -53,16 +67,24 @@ export class Access {
   }
 
   /**
-   * Returns true if a request with this `Host` header may be served. Without a password, only the network
+   * Returns true if a request may be served under its `Host` header. Without a password, only the network
    * keeps strangers out. A web page gets past it by pointing its own host name at the node (DNS rebinding),
    * and a reverse proxy lets everybody in. Both send a name that the operator has not listed.
+   *
+   * With `allowAnonymous`, the operator has let the node's network in, whose programs use private names, such
+   * as that of a container.
    */
-  servesHost(header: string): boolean {
+  servesHost(headers: RequestHeaders): boolean {
+    const { host: header = '' } = headers;
     if (this.needsPassword || header === this.#lastServedHost) return true;
     const name = hostNameOf(header);
     if (name === null) return false;
     const isServed = isIP(name) !== 0 || /(?:^|\.)localhost$/.test(name) || this.#allowedHosts.has(name);
     if (isServed) this.#lastServedHost = header;
-    return isServed;
+    return isServed || (this.#allowsAnonymous && isPrivateRequest(name, headers));
   }
+}
+
+function isPrivateRequest(hostName: string, headers: RequestHeaders): boolean {
+  return PRIVATE_NAME_PATTERN.test(hostName) && INDIRECT_HEADERS.every((name) => headers[name] === undefined);
 }

@@ -191,7 +191,8 @@ async function createAccess(settings: ServedSettings, files: ReloadedFiles, logg
     http,
   } = settings;
   // The operator has also named the host of the HTTP port itself.
-  const access = new Access(passwords, protectedMode, [...allowedHosts, ...(http === null ? [] : [http])]);
+  const hosts = [...allowedHosts, ...(http === null ? [] : [http])];
+  const access = new Access(passwords, protectedMode, hosts, settings.allowAnonymous);
   if (file !== null) {
     const flag = settingName(settings, 'passwordFile');
     await files.add([{ flag, file }], ([bytes = EMPTY_BYTES]) => {

@@ -53,7 +53,7 @@ it.each([
 });
 
 it('host names are normalized, and have no scheme, port or wildcard', () => {
-  expect(checks.hostNames('A.example., n_1')).toEqual(['a.example', 'n_1']);
+  expect(checks.hostNames('A.example., n_1, [::1]')).toEqual(['a.example', 'n_1', '::1']);
   for (const name of ['http://a', 'a:8001', '*', '*.example', '.example', ''])
     expect(() => checks.hostNames(name), name).toThrow('must list host names');
 });

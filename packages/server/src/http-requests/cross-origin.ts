@@ -13,6 +13,8 @@ export function guardCall(context: Context<HttpEnv>, allowedOrigins: readonly st
   const { origin } = context.env.incoming.headers;
   if (origin === undefined) return null;
   if (!allowedOrigins.includes(origin.toLowerCase())) {
+    // Such a page can already write keys, and needs a session to do so exactly once.
+    if (context.req.path === '/sessions' && isSameOrigin(context, origin)) return null;
     const text = `pages from ${origin} may not use this route: add the origin to --allowed-origins`;
     throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
   }
@@ -24,6 +26,12 @@ export function guardCall(context: Context<HttpEnv>, allowedOrigins: readonly st
     'access-control-allow-headers': 'authorization, *',
     'access-control-max-age': '600',
   });
+}
+
+/** A browser sends `sec-fetch-site` only over HTTPS and to localhost. A page can set neither header. */
+function isSameOrigin({ env }: Context<HttpEnv>, origin: string): boolean {
+  const { host = '', 'sec-fetch-site': site } = env.incoming.headers;
+  return site === undefined ? origin === `http://${host}` : site === 'same-origin';
 }
 
 /**

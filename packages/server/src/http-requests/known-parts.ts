@@ -25,9 +25,13 @@ export interface KnownParts {
 const SESSION_HEADERS = ['smalti-session', 'smalti-number', 'smalti-read'];
 const SESSION_ADVICE =
   'open a client session with POST /sessions, and send the headers smalti-session and smalti-number';
-/** Many HTTP clients send `{}` or `null` in place of an empty body. */
-const EMPTY_BODY_PATTERN = /^\s*(?:\{\s*\}|null)?\s*$/;
+/** Many HTTP clients send `{}` or `null` in place of an empty body, and PHP sends `[]`. */
+const EMPTY_BODY_PATTERN = /^\s*(?:\{\s*\}|\[\s*\]|null)?\s*$/;
 const MAX_EMPTY_BODY_BYTES = 16;
+/** jQuery and others add this parameter to a read, only so that no cache answers it. */
+const CACHE_BUSTER_PATTERN = /^_=\d+$/;
+/** These values of `Content-Encoding` leave the body as it is. Some clients put the charset there. */
+const PLAIN_ENCODING_PATTERN = /^(?:identity|utf-?8)?$/i;
 
 /** Wraps a handler, and responds with 400 to a request that has any other part. */
 export function acceptsOnly(
@@ -35,8 +39,9 @@ export function acceptsOnly(
   handle: (context: Context<HttpEnv>) => Response | Promise<Response>,
 ): (context: Context<HttpEnv>) => Promise<Response> {
   return async (context) => {
-    checkParameters(context, known);
-    if (context.req.method !== 'GET' && context.req.method !== 'HEAD') {
+    const isRead = context.req.method === 'GET' || context.req.method === 'HEAD';
+    checkParameters(context, known, isRead);
+    if (!isRead) {
       checkHeaders(context, known);
       if (!known.hasBody && !(await isBodyEmpty(context)))
         throw badRequest(`this route takes no body: remove it; ${describeParameters(known)}`);
@@ -45,9 +50,10 @@ export function acceptsOnly(
   };
 }
 
-function checkParameters(context: Context<HttpEnv>, known: KnownParts): void {
+function checkParameters(context: Context<HttpEnv>, known: KnownParts, isRead: boolean): void {
   const seen = new Set<string>();
   for (const part of queryParts(context)) {
+    if (isRead && CACHE_BUSTER_PATTERN.test(part)) continue;
     const [name = ''] = part.split('=', 1);
     const subject = `the parameter ${JSON.stringify(name.slice(0, 40))}`;
     if (!known.parameters?.includes(name))
@@ -70,7 +76,7 @@ function checkHeaders({ env }: Context<HttpEnv>, { isConditional, repeat }: Know
     const name = names.find(has);
     if (name !== undefined) throw badRequest(`the header ${name} ${why}`);
   };
-  if ((headers['content-encoding'] ?? 'identity').toLowerCase() !== 'identity')
+  if (!PLAIN_ENCODING_PATTERN.test(headers['content-encoding'] ?? ''))
     refuse(['Content-Encoding'], 'is not supported: send the body without an encoding');
   // RFC 9110, section 14.5: the partial content would replace the whole value.
   refuse(['Content-Range'], 'is not supported: send the whole value');

@@ -28,7 +28,7 @@ export function checkAccess(
     // Only these headers have the host that the server supplies for HTTP/1.0.
     const { host = '' } = headers;
     const isKeptOut = access.keepsOut(socket.remoteAddress);
-    const isOpen = !access.needsPassword && !isKeptOut && access.servesHost(host);
+    const isOpen = !access.needsPassword && !isKeptOut && access.servesHost(headers);
     const { method, path } = context.req;
     if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return;
     const authorization = context.req.header('authorization') ?? '';
@@ -104,10 +104,12 @@ function protectedModeError(): HttpError {
 
 /** Returns the error for a request whose `Host` header {@link Access.servesHost} has refused. */
 export function foreignHostError(host: string): HttpError {
+  // `--allowed-hosts` takes the name without its port.
+  const name = host.replace(/:\d*$/, '');
   return new HttpError(
     403,
     'FOREIGN_PAGE',
-    `this node has no password, so it does not serve the host ${JSON.stringify(host.slice(0, 260))}: use its IP ` +
+    `this node has no password, so it does not serve the host ${JSON.stringify(name.slice(0, 260))}: use its IP ` +
       'address or localhost, or start it with a password, or add the host name to --allowed-hosts',
     'not-applied',
   );

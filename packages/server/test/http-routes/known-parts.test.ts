@@ -42,6 +42,8 @@ it.each<[string, object, string | null, string]>([
   ['POST /admin/queues/drain?queue=a', {}, 'olderThan=7d', 'takes no body'],
   ['POST /admin/transfer', {}, '{"to": "a node with a long name"}', 'takes no body'],
   ['POST /admin/schedules/run?schedule=a', { 'smalti-session': 'a' }, null, 'would run again'],
+  ['DELETE /kv/a?_=1', {}, null, 'is unknown'],
+  ['GET /kv/a?_=b', {}, null, 'is unknown'],
   ['DELETE /kv/a', {}, 'value', 'takes no body'],
   ['DELETE /kv/a', { 'if-unmodified-since': 'Tue, 05 Jan 2027 10:00:00 GMT' }, null, 'takes If-Match'],
   ['PUT /kv/a', { 'idempotency-key': '17' }, '1', 'POST /sessions'],
@@ -57,4 +59,7 @@ it('accepts what HTTP clients send in place of nothing', async () => {
   expect(await send('PUT /kv/a?', { 'content-encoding': 'identity' }, '1')).toBe('204 ');
   expect(await send('GET /kv/a?consistency=weak&')).toBe('200 1');
   expect(await send('DELETE /kv/a', {}, '{}')).toBe('204 ');
+  expect(await send('PUT /kv/a', { 'content-encoding': 'UTF-8' }, '2')).toBe('204 ');
+  expect(await send('GET /kv/a?_=1799566404000')).toBe('200 2');
+  expect(await send('DELETE /kv/a', {}, '[]')).toBe('204 ');
 });

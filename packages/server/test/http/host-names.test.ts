@@ -37,6 +37,7 @@ describe('a node without a password', () => {
     ['localhost.page.example', 403],
     ['127.0.0.1.page.example', 403],
     ['a.smalti.internal', 403],
+    ['smalti:9', 403],
     ['[x', 400],
   ])('answers a write for the host %s with %i', async (host, status) => {
     const { ask, group } = await serve();
@@ -83,7 +84,7 @@ describe('a node without a password', () => {
 
   it('refuses a client under a foreign host name, and gives it the remedy', async () => {
     const { ask } = await serve();
-    const upgrade = { host: 'page.example', connection: 'upgrade', upgrade: 'websocket' };
+    const upgrade = { host: 'page.example:9', connection: 'upgrade', upgrade: 'websocket' };
     expect(await ask('GET', '/client', upgrade)).toMatchObject({
       statusCode: 403,
       headers: { 'smalti-cause': expect.stringMatching(/"page.example".*--allowed-hosts/) },
@@ -94,6 +95,36 @@ describe('a node without a password', () => {
     const { ask } = await serve();
     expect((await ask('OPTIONS', '/kv/a', { origin: 'http://page.example' })).statusCode).toBe(405);
   });
+});
+
+it.each<[Record<string, string>, number]>([
+  [{ host: 'smalti:9' }, 204],
+  [{ host: 'host.docker.internal' }, 204],
+  [{ host: 'smalti.default.svc' }, 204],
+  [{ host: 'smalti.default.svc.cluster.local.:9' }, 204],
+  [{ host: 'page.example' }, 403],
+  [{ host: 'svc.page.example' }, 403],
+  [{ host: 'printer.local' }, 403],
+  [{ host: 'smalti:9', origin: 'http://smalti:9' }, 403],
+  [{ host: 'smalti:9', 'x-forwarded-for': '192.0.2.1' }, 403],
+  [{ host: 'smalti:9', forwarded: 'for=192.0.2.1' }, 403],
+])('a node that allows anonymous clients answers a write with %j with %i', async (headers, status) => {
+  const { ask } = await serve(new Access([], false, [], true));
+  // An earlier request for the same host must not decide a later one.
+  await ask('GET', '/kv/a', { host: 'smalti:9' });
+  expect((await ask('PUT', '/kv/a', headers)).statusCode).toBe(status);
+});
+
+it.each<[Record<string, string>, number]>([
+  [{ origin: 'https://app.example', 'sec-fetch-site': 'same-origin' }, 405],
+  [{ origin: 'http://smalti.internal:9', host: 'smalti.internal:9' }, 405],
+  [{ origin: 'http://smalti.internal:8', host: 'smalti.internal:9' }, 403],
+  [{ origin: 'https://app.example', 'sec-fetch-site': 'same-site' }, 403],
+  [{ origin: 'http://page.example', host: 'page.example', 'sec-fetch-site': 'same-origin' }, 403],
+])('only a page of the same origin reaches /sessions without being listed: %j', async (headers, status) => {
+  const { ask } = await serve();
+  // The route itself answers a PUT with 405.
+  expect((await ask('PUT', '/sessions', headers)).statusCode).toBe(status);
 });
 
 it('a node with a password serves any host name', async () => {
