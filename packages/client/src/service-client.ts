@@ -136,11 +136,13 @@ class ServiceStores {
 
   /** @throws SmaltiError `BAD_OPTION` if the input has no place for the list's cursors. */
   listStore(name: string, input: unknown = {}): ListStore {
-    if (!isOptionsObject(input) || 'after' in input || 'until' in input)
+    // A program may describe the first page with cursors that are undefined or null.
+    if (!isOptionsObject(input) || (Reflect.get(input, 'after') ?? Reflect.get(input, 'until')) != null)
       throw badOption(`the list ${name}`, 'input', input, 'an object without after and until');
     return this.#lists.get(encodeQuery(name, input), () => {
       // The caller may change its object before a later page is opened.
-      const copy = orderedInputCodec.decode(orderedInputCodec.encode(input)) as object;
+      const decoded = orderedInputCodec.decode(orderedInputCodec.encode(input));
+      const { after: _after, until: _until, ...copy } = decoded as Record<string, unknown>;
       return new ListStore(this.#connection, name, (cursors) =>
         this.queryStore(name, { ...copy, ...cursors }),
       );

@@ -261,7 +261,15 @@ describe('a live list', () => {
     expect([...nodes.inputs.values()]).toEqual([{}, { board: 'a' }]);
   });
 
-  it.each([{ after: '10' }, { until: null }, 'a', null])('refuses the input %j', async (input) => {
+  it('takes cursors that are undefined or null as absent', async () => {
+    const { client, nodes } = await showPages(1);
+    const input = { board: 'a', after: null, until: undefined };
+    client.lists.numbers(input).subscribe(() => {});
+    await advance(200);
+    expect([...nodes.inputs.values()]).toStrictEqual([{}, { board: 'a' }]);
+  });
+
+  it.each([{ after: '10' }, { after: null, until: '' }, 'a', null])('refuses the input %j', async (input) => {
     const { client } = await showPages(1);
     expect(() => client.lists.numbers(input as never)).toThrow('an object without after and until');
   });
