@@ -34,6 +34,11 @@ const REDIS_PORT = '6379';
 const URL_FORM = 'redis://[[USER]:PASSWORD@]HOST[:PORT][/DB], or rediss://… for TLS';
 /** Matches the query parameters with which Redis clients select a database. */
 const DATABASE_PARAMETER = /^(?:db|database)$/i;
+/** Matches the parameters that only tune an application's client, and select no server, user or data. */
+const TUNING_PARAMETER =
+  /^(?:family|protocol|decode_responses|health_check_interval|socket_keepalive|pool_size|max_(?:connections|retries)|(?:\w+_)?timeout)=[\w.]*$/i;
+/** Matches the parameters that only repeat what `rediss://` means. */
+const TLS_PARAMETER = /^(?:(?:ssl|tls)=true|ssl_cert_reqs=(?:cert_)?required)$/i;
 /**
  * The default timeout allows for a failover: a node can take ten seconds to fail a command, after which the
  * copy sends the command again.
@@ -103,13 +108,18 @@ function parseDatabase({ pathname, searchParams }: URL): number | null {
 }
 
 /**
- * Describes a part that the copy cannot honour, such as `?ssl=true`; null if there is none. The result
+ * Describes a part that the copy cannot honour, such as `?password=`; null if there is none. The result
  * repeats no text of the URL. Even the name of a parameter may be the rest of a password that contains `&` or
  * `?`.
  */
-function describeUnusedPart({ searchParams, hash, username, password }: URL): string | null {
-  if ([...searchParams.keys()].some((name) => !DATABASE_PARAMETER.test(name)))
-    return 'it has a query parameter other than db: remove that parameter';
+function describeUnusedPart({ protocol, searchParams, hash, username, password }: URL): string | null {
+  for (const [name, value] of searchParams) {
+    const parameter = `${name}=${value}`;
+    if (DATABASE_PARAMETER.test(name) || TUNING_PARAMETER.test(parameter)) continue;
+    if (!TLS_PARAMETER.test(parameter))
+      return 'it has a query parameter other than db: remove that parameter';
+    if (protocol !== 'rediss:') return 'it has a query parameter that asks for TLS: write rediss://';
+  }
   if (hash !== '') return 'it has text after #: remove that text';
   if (!['', 'default'].includes(username) && password === '' && !process.env.REDISCLI_AUTH)
     return 'it has a user without a password: write :PASSWORD before the @, or set REDISCLI_AUTH';

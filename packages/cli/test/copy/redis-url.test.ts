@@ -11,6 +11,14 @@ it.each(['/2', '?db=2', '/?DB=2', '?database=2', '/2?db=2'])('takes %s for datab
 });
 
 it.each([
+  ['redis://cache', 'family=0'],
+  ['redis://cache/1', 'protocol=3&health_check_interval=30&socket_timeout=0.5'],
+  ['rediss://cache', 'ssl_cert_reqs=CERT_REQUIRED&ssl=true'],
+])('reads %s alike with the parameters %s', (url, query) => {
+  expect(parse(`${url}?${query}`)).toEqual(parse(url));
+});
+
+it.each([
   ['redis://cache/0?db=2', 'databases 0 and 2'],
   ['redis://cache?db=', 'database is not a number'],
   ['redis://:hunter/2@cache', 'percent-encode'],
@@ -26,6 +34,9 @@ it.each([
   ['redis://cache?ssl=true&password=hunter@2', 'query parameter'],
   ['redis://cache?password=a&hunter', 'query parameter'],
   ['redis://cache?client-name=ada@home', 'query parameter'],
+  ['redis://cache?ssl=true', 'write rediss://'],
+  ['rediss://cache?ssl_cert_reqs=none', 'query parameter'],
+  ['redis://ada:12?timeout=hunter@cache', 'query parameter'],
   ['redis://cache#hunter', 'after #'],
 ])('refuses the part of %s that it would ignore, without repeating it', (url, part) => {
   expect(() => parse(url)).toThrow(new RegExp(`^(?!.*hunter).*${part}`));
