@@ -95,8 +95,8 @@ export const PLUGIN_KINDS = {
    *
    * A function applies those settings itself. The node calls it once at its start, with a
    * {@link SyncSettings}, and runs nothing but its result. The start fails with `BAD_OPTION` if the function
-   * does not read `choice` or `strategies` although that setting was given, does not read an `archive` that
-   * one of its strategies could use, or returns no strategy of the chosen kind.
+   * does not read `choice` or `strategies` although that setting was given, or returns no strategy of the
+   * chosen kind. If it does not read `archive`, the node passes the archive to the result, as to a list.
    *
    * The strategies do not affect the group id, but two nodes share an `autoSync` only if it has the same
    * children on both. A group without `snapshotSync` or a similar strategy never compacts its log.

@@ -85,28 +85,22 @@ function fromFactory(factory: SyncFactory, settings: SyncSettings): readonly Any
   if (settings.strategies.length > 0 && unread.has('strategies'))
     throw new UsageError('plugins.strategies', settings.strategies[0]?.name, ignored('strategies'));
   refuseOverriddenSettings(all, settings);
-  if (settings.archive !== null && unread.has('archive')) refuseLostArchive(all, settings.strategies);
   if (!offers(all, settings.choice)) {
     const rule =
       'needs a strategy of that kind, which the result of plugins.sync lacks: add one, or use auto';
     throw new UsageError('--sync', settings.choice, rule);
   }
-  return all;
+  return unread.has('archive') ? passArchive(all, settings) : all;
 }
 
-/**
- * Checks the result of a function that has not read the node's archive.
- * @param further the strategies that have the archive already.
- */
-function refuseLostArchive(all: readonly AnyStateSync[], further: readonly AnyStateSync[]): void {
-  const served = withDescendants(further);
-  const unserved = withDescendants(all).find(
-    (each) => !each.children && Reflect.get(each, 'withArchive') !== undefined && !served.includes(each),
-  );
-  if (unserved === undefined) return;
-  const rule =
-    "would not fetch from the node's archive, because the function does not read archive of its argument: pass it to withArchive of that strategy, or make plugins.sync a list";
-  throw new UsageError('the result of plugins.sync', unserved.name, rule);
+/** Gives the archive to the strategies of a function that has not read it, as to the items of a list. */
+function passArchive(all: readonly AnyStateSync[], { archive, strategies }: SyncSettings): AnyStateSync[] {
+  const served = withDescendants(strategies);
+  const lacksArchive = (strategy: AnyStateSync): boolean =>
+    withDescendants([strategy]).some(
+      (each) => !each.children && Reflect.get(each, 'withArchive') !== undefined && !served.includes(each),
+    );
+  return all.map((each) => (lacksArchive(each) ? withArchive(each, archive) : each));
 }
 
 /** Returns false if every strategy declares that it catches up in the other way. */

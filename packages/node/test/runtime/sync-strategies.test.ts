@@ -137,10 +137,9 @@ describe('a function in plugins.sync', () => {
     expect(resolve({ sync: () => [replay, snapshot] })).toBe('replay snapshot');
   });
 
-  it('must read the archive if a strategy that it creates could fetch from it', () => {
-    expect(() => resolve({ sync: () => [autoSync([logReplay(), snapshotSync()])] }, 'auto', archive)).toThrow(
-      `the result of plugins.sync "snapshot-sync": would not fetch from the node's archive`,
-    );
+  it('need not read the archive, which the node then passes to the strategies that lack it', () => {
+    const plugins = { sync: () => [autoSync([replay, snapshot])] };
+    expect(resolve(plugins, 'auto', archive)).toBe('(replay+archive snapshot+archive)');
     const sync = ({ strategies }: SyncSettings) => [autoSync([...strategies, logReplay()])];
     expect(resolve({ sync, strategies: [snapshot] }, 'auto', archive)).toContain('(snapshot+archive ');
   });
