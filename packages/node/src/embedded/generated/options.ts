@@ -12,7 +12,7 @@ export interface MemberOptions {
   readonly id?: string;
   /** The data directory. It is created if it is missing, and no other process may use it. A process without it keeps everything in memory, and then needs `inMemory` to open a port or an archive. */
   readonly data: string;
-  /** Confirms that a process with `http`, `redis` or an archive needs no `data`, and loses everything when it stops, as in a test. It cannot be combined with `data` or `listen`. */
+  /** Confirms that a process with `http`, `redis` or an archive needs no `data`, and loses everything when it stops, as in a test. `data` and `listen` must then be absent or undefined. */
   readonly inMemory?: boolean;
   /** The address on which this process accepts connections from its peers. It requires `data` and `key`. Omit it for a group of one without a port. */
   readonly listen: string;
