@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { type Duration, millisecondsOf } from './durations.ts';
 
 /** Lists the options of an adapter, each with a test of its value and the phrase that completes "must be". */
 export type OptionRules<Options> = {
@@ -10,8 +11,11 @@ export const NAME_RULE = [
   'a non-empty string',
 ] as const;
 export const MILLISECONDS_RULE = [
-  (value: unknown) => Number.isSafeInteger(value) && Number(value) > 0,
-  'a positive whole number of milliseconds',
+  (value: unknown) => {
+    const ms = millisecondsOf(value as Duration);
+    return Number.isSafeInteger(ms) && ms > 0;
+  },
+  'a positive whole number of milliseconds, or a Temporal.Duration of days or less',
 ] as const;
 
 /**

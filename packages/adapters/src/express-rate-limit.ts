@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { badArgument, checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
+import { storedTtl } from './durations.ts';
 import type { RateLimitState, SmaltiRateLimiter, SmaltiRateLimiters } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
@@ -73,7 +74,10 @@ export class SmaltiRateLimitStore {
     // The longer window is counted under a name of its own, in every release that may share the group.
     const name = longerMs === earlierMs ? this.#name : `${this.#name}:${longerMs}`;
     if (this.#cachedLimiter === undefined || longerMs > earlierMs)
-      this.#cachedLimiter = this.#smalti.rateLimiter(name, { limit: MAX_HITS, windowMs: longerMs });
+      this.#cachedLimiter = this.#smalti.rateLimiter(name, {
+        limit: MAX_HITS,
+        windowMs: storedTtl(longerMs),
+      });
     this.#windowMs = longerMs;
     if (earlierMs === windowMs) return;
     throw new TypeError(

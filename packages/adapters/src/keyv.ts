@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { inspect, types } from 'node:util';
 import { checkList, checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
+import { storedTtl } from './durations.ts';
 import { JSON_CODEC } from './json-codec.ts';
 import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
@@ -17,6 +18,15 @@ export interface KeyvStoreOptions extends TimeoutOption {
 const MAX_TTL_MS = 2 ** 52;
 
 const isKey = (key: unknown): boolean => typeof key === 'string' || types.isUint8Array(key);
+
+/**
+ * A cache key may be user text that was cut inside a character, which a map refuses. JSON escapes the lone
+ * surrogate, and no UTF-8 text starts with this byte.
+ */
+function storedKey(key: string): string | Uint8Array {
+  if (typeof key !== 'string' || key.isWellFormed()) return key;
+  return Buffer.concat([Buffer.of(0xff), Buffer.from(JSON.stringify(key))]);
+}
 
 type Listener = (...args: unknown[]) => void;
 
@@ -105,7 +115,7 @@ abstract class KeyvStore extends EventEmitter {
 
   /** Returns true if the key exists and has not expired. */
   async has(key: string): Promise<boolean> {
-    return await this.#calls.read((options) => this.#mapFor(key).has(key, options));
+    return await this.#calls.read((options) => this.#mapFor(key).has(storedKey(key), options));
   }
 
   /** Returns for each key whether it exists. */
@@ -116,7 +126,7 @@ abstract class KeyvStore extends EventEmitter {
 
   /** Deletes an entry, and returns true if it existed. */
   async delete(key: string): Promise<boolean> {
-    return (await this.#mapFor(key).delete(key, this.#calls.options)).changed;
+    return (await this.#mapFor(key).delete(storedKey(key), this.#calls.options)).changed;
   }
 
   /** Deletes the entries of this namespace, in one write. */
@@ -134,16 +144,18 @@ abstract class KeyvStore extends EventEmitter {
     this.#hasWritten = true;
     if (ttlMs <= 0) await this.delete(key);
     else
-      await this.#mapFor(key).set(key, value, {
+      await this.#mapFor(key).set(storedKey(key), value, {
         ...this.#calls.options,
         // The map refuses a TTL that is not a number.
-        ...(ttlMs > MAX_TTL_MS ? {} : { ttlMs }),
+        ...(ttlMs > MAX_TTL_MS ? {} : { ttlMs: storedTtl(ttlMs) }),
       });
     return true;
   }
 
   async #read<Value>(key: string): Promise<Value | undefined> {
-    return (await this.#calls.read((options) => this.#mapFor(key).get(key, options))) as Value | undefined;
+    return (await this.#calls.read((options) => this.#mapFor(key).get(storedKey(key), options))) as
+      | Value
+      | undefined;
   }
 
   /**

@@ -1,4 +1,5 @@
 import { checkOptions, checkSmalti, MILLISECONDS_RULE, NAME_RULE } from './arguments.ts';
+import { type Duration, millisecondsOf, storedTtl } from './durations.ts';
 import { JSON_CODEC } from './json-codec.ts';
 import type { Codec, SmaltiMap, SmaltiMaps } from './smalti.ts';
 import { StoreCalls, type TimeoutOption } from './store-calls.ts';
@@ -11,7 +12,7 @@ export interface SessionStoreOptions extends TimeoutOption {
    * How long a session is kept after its last use if its cookie has no expiry, in milliseconds. Default one
    * day.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: Duration;
 }
 
 /** The part of a session that decides its TTL. `expires` is a string once the session has been stored. */
@@ -20,8 +21,6 @@ export interface SessionWithCookie {
 }
 
 const DEFAULT_TTL_MS = 24 * 60 * 60 * 1_000;
-/** A map would take a longer TTL for a timestamp. Browsers keep no cookie for 30 years. */
-const MAX_COOKIE_TTL_MS = 30 * 365 * DEFAULT_TTL_MS;
 
 /**
  * Stores the sessions of Express or Fastify. Each session is one JSON entry in a map, and expires with its
@@ -42,13 +41,13 @@ export class Sessions<Session extends SessionWithCookie> {
     });
     this.#map = smalti.map(options.name ?? 'sessions', { codec: JSON_CODEC as Codec<Session> });
     this.#calls = new StoreCalls(smalti, options);
-    this.defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;
+    this.defaultTtlMs = millisecondsOf(options.ttlMs ?? DEFAULT_TTL_MS);
   }
 
   /** Returns the milliseconds until the session's cookie expires, or 0 if it has expired. */
   ttlOf({ cookie }: Session): number {
     if (!cookie?.expires) return this.defaultTtlMs;
-    return Math.min(Math.max(0, new Date(cookie.expires).getTime() - Date.now()), MAX_COOKIE_TTL_MS);
+    return Math.max(0, new Date(cookie.expires).getTime() - Date.now());
   }
 
   async get(id: string): Promise<Session | null> {
@@ -63,7 +62,7 @@ export class Sessions<Session extends SessionWithCookie> {
     condition: { if?: 'present' } = {},
   ): Promise<void> {
     if (ttlMs <= 0) await this.delete(id);
-    else await this.#map.set(id, session, { ...this.#calls.options, ttlMs, ...condition });
+    else await this.#map.set(id, session, { ...this.#calls.options, ttlMs: storedTtl(ttlMs), ...condition });
   }
 
   /**
@@ -75,11 +74,14 @@ export class Sessions<Session extends SessionWithCookie> {
       const session = replace(stored);
       return ttlMs === 0 ? undefined : session;
     };
-    await this.#map.update(id, update, { ...this.#calls.options, ...(ttlMs !== 0 && { ttlMs }) });
+    await this.#map.update(id, update, {
+      ...this.#calls.options,
+      ...(ttlMs !== 0 && { ttlMs: storedTtl(ttlMs) }),
+    });
   }
 
   async expire(id: string, ttlMs: number): Promise<void> {
-    await this.#map.expire(id, ttlMs, this.#calls.options);
+    await this.#map.expire(id, storedTtl(ttlMs), this.#calls.options);
   }
 
   async delete(id: string): Promise<void> {

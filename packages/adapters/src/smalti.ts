@@ -21,18 +21,22 @@ export interface SmaltiMaps {
 }
 
 export interface SmaltiMap<V> {
-  get(key: string, options?: CallOptions): Promise<V | undefined>;
-  has(key: string, options?: CallOptions): Promise<boolean>;
+  get(key: string | Uint8Array, options?: CallOptions): Promise<V | undefined>;
+  has(key: string | Uint8Array, options?: CallOptions): Promise<boolean>;
   size(options?: CallOptions): Promise<number>;
   entries(options?: CallOptions): AsyncIterable<[string, V]>;
-  set(key: string, value: V, options: CallOptions & { ttlMs?: number; if?: 'present' }): Promise<unknown>;
+  set(
+    key: string | Uint8Array,
+    value: V,
+    options: CallOptions & { ttlMs?: number; if?: 'present' },
+  ): Promise<unknown>;
   update(
     key: string,
     updater: (current: V | undefined) => V | undefined,
     options: CallOptions & { ttlMs?: number },
   ): Promise<unknown>;
   expire(key: string, ttlMs: number, options?: CallOptions): Promise<unknown>;
-  delete(key: string, options?: CallOptions): Promise<{ readonly changed: boolean }>;
+  delete(key: string | Uint8Array, options?: CallOptions): Promise<{ readonly changed: boolean }>;
   clear(options?: CallOptions): Promise<unknown>;
 }
 

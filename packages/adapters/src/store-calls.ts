@@ -1,3 +1,4 @@
+import { type Duration, millisecondsOf } from './durations.ts';
 import type { CallOptions } from './smalti.ts';
 
 /** The option that all stores share. */
@@ -7,7 +8,7 @@ export interface TimeoutOption {
    * that long, calls fail at once. By default a call fails after ten seconds without progress. Calls work
    * again when the process has a leader. A write that has timed out may still be applied.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: Duration;
 }
 
 /** The members through which a client, or a member of the group, reports whether it can reach a leader. */
@@ -73,7 +74,7 @@ export class StoreCalls {
   constructor(smalti: object, { timeoutMs }: TimeoutOption) {
     this.#outageTracker = outageTrackers.get(smalti) ?? new OutageTracker(smalti);
     outageTrackers.set(smalti, this.#outageTracker);
-    this.#timeoutMs = timeoutMs;
+    this.#timeoutMs = timeoutMs === undefined ? undefined : millisecondsOf(timeoutMs);
   }
 
   /** The options for a call that starts now. */

@@ -1,4 +1,4 @@
-import { type CallOptions, continuous, Notifier } from '@smalti/collections/internal/backend';
+import { type Call as CallLimits, continuous, Notifier } from '@smalti/collections/internal/backend';
 import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { abortedError, InFlightMap, SESSION_IDLE_MS } from '@smalti/core-internal';
@@ -234,7 +234,7 @@ export class Calls {
     return false;
   }
 
-  call(spec: CallSpec, { signal, timeoutMs }: CallOptions = {}): Promise<Answered> {
+  call(spec: CallSpec, { signal, timeoutMs }: CallLimits = {}): Promise<Answered> {
     const { link, clock, nextId } = this.#deps;
     const { kind } = spec;
     const lane = this.#lanes[kind];

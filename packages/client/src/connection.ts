@@ -1,9 +1,4 @@
-import {
-  type CallOptions,
-  continuous,
-  Notifier,
-  type ReadConsistency,
-} from '@smalti/collections/internal/backend';
+import { type Call, type Consistency, continuous, Notifier } from '@smalti/collections/internal/backend';
 import { onAbort, SmaltiError } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { abortedError } from '@smalti/core-internal';
@@ -95,7 +90,7 @@ export class Connection {
    * Resolves when a node has accepted the client.
    * @throws SmaltiError `OFFLINE`, `ABORTED`, or the refusal of the nodes.
    */
-  async open({ signal, timeoutMs = DEFAULT_CALL_TIMEOUT_MS }: CallOptions): Promise<this> {
+  async open({ signal, timeoutMs = DEFAULT_CALL_TIMEOUT_MS }: Call): Promise<this> {
     const { link } = this;
     if (signal?.aborted !== true) link.start();
     await this.#waitUntil(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
@@ -110,7 +105,7 @@ export class Connection {
     return this;
   }
 
-  call(spec: CallSpec, options?: CallOptions): Promise<Answered> {
+  call(spec: CallSpec, options?: Call): Promise<Answered> {
     const answered = this.#calls.call(spec, options);
     this.link.rescheduleTick(
       spec.kind === 'renewal' ? this.#livenessTimeouts().pingMs : CALL_LIVENESS.pingMs,
@@ -121,9 +116,9 @@ export class Connection {
   /** @throws SmaltiError `BAD_OPTION` for an invalid consistency. */
   read(
     read: Pick<Read, 'query'> & Partial<Pick<Read, 'conditions' | 'paged'>>,
-    consistency: ReadConsistency,
+    consistency: Consistency,
     spec: Pick<CallSpec, 'operation' | 'orphaned' | 'given'>,
-    options?: CallOptions,
+    options?: Call,
   ): Promise<Answered> {
     const maxAgeMs = consistency === 'strong' || consistency === 'weak' ? null : parseMaxAge(consistency);
     const weak = consistency === 'weak';
@@ -132,7 +127,7 @@ export class Connection {
   }
 
   /** Resolves when the connected node and all `mirror()` copies have applied the log up to `index`. */
-  async untilApplied(index: number, options: CallOptions = {}): Promise<void> {
+  async untilApplied(index: number, options: Call = {}): Promise<void> {
     const { link, subscriptions, mirrors } = this;
     let failure: SmaltiError | null = null;
     const fail = (error: SmaltiError): void => {
@@ -157,7 +152,7 @@ export class Connection {
    * Replaces the ticket of the open connection, and of later ones. If the call times out, a later connection
    * can still use the ticket.
    */
-  async renew(ticket: string, options?: CallOptions): Promise<void> {
+  async renew(ticket: string, options?: Call): Promise<void> {
     const { credentials } = this.link;
     const payload = new Uint8Array(ticket.length);
     credentials.offer(ticket);
@@ -179,7 +174,7 @@ export class Connection {
     this.link.close(new SmaltiError('GROUP_CLOSED', 'close() was called on this client'));
   }
 
-  async #waitUntil(holds: () => boolean, { signal, timeoutMs }: CallOptions): Promise<void> {
+  async #waitUntil(holds: () => boolean, { signal, timeoutMs }: Call): Promise<void> {
     const { ended } = this.link;
     const isOver = (): boolean => holds() || ended.aborted || signal?.aborted === true;
     await this.#changed.until(continuous(this.platform.clock), isOver, timeoutMs, (wake) =>

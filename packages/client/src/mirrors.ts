@@ -1,4 +1,5 @@
 import {
+  type Call,
   continuous,
   type FeedChange,
   type FeedSubject,
@@ -216,7 +217,7 @@ export class Mirrors {
     this.#clock = clock;
   }
 
-  async open(subject: FeedSubject, options: MirrorOptions): Promise<LocalCopy> {
+  async open(subject: FeedSubject, options: Omit<MirrorOptions, keyof Call> & Call): Promise<LocalCopy> {
     const { signal, timeoutMs = DEFAULT_CALL_TIMEOUT_MS, maxBytes = DEFAULT_MAX_BYTES } = options;
     const clock = this.#clock;
     const name = `${subject.type} ${subject.key}`;

@@ -1,11 +1,11 @@
 import {
-  type CallOptions,
+  type Call,
+  type Consistency,
   type Looked,
   Notifier,
   type Observation,
   type ObservedQuery,
   type Placed,
-  type ReadConsistency,
   type RemoteBackend,
 } from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
@@ -31,12 +31,7 @@ const HIGH_SUBSCRIPTION_COUNT = 0.75 * MAX_SUBSCRIPTIONS;
 /** Returns the backend on which the typed API of a client runs. */
 export function remoteBackend(connection: Connection): RemoteBackend {
   const { link, subscriptions, mirrors, platform } = connection;
-  const read = async (
-    query: KvQuery,
-    consistency: ReadConsistency,
-    conditions: boolean,
-    options?: CallOptions,
-  ) =>
+  const read = async (query: KvQuery, consistency: Consistency, conditions: boolean, options?: Call) =>
     (await connection.read({ query: encode(query), conditions }, consistency, { operation: query }, options))
       .answer;
   return {
@@ -119,9 +114,9 @@ function decodeConditions({ conditions }: Answer): readonly KvCondition[] {
 async function* fetchPages(
   connection: Connection,
   query: KvQuery,
-  consistency: ReadConsistency,
+  consistency: Consistency,
   conditions: boolean,
-  options?: CallOptions,
+  options?: Call,
 ): AsyncIterable<Omit<Looked, 'at'>> {
   const cancel = (id: number, { more }: Answer): void => {
     if (more) connection.link.send({ id, cancel: true });

@@ -11,7 +11,9 @@ export { Observers, observedKeys } from './backend/observers.ts';
 export type * from './backend/state-view.ts';
 export {
   CALL_OPTIONS,
+  type Call,
   type CallOptions,
+  type Consistency,
   READ_OPTIONS,
   type ReadConsistency,
   type ReadOptions,

@@ -5,6 +5,7 @@
 
 export type { Mirror, MirrorOptions } from './backend/state-view.ts';
 export type { CallOptions, ReadConsistency, ReadOptions } from './calls/call-options.ts';
+export type { Duration, Time } from './calls/durations.ts';
 export type { Changed, Condition, Exchanged, Seen } from './calls/results.ts';
 export type { Name } from './calls/stored-text.ts';
 export type { CloseOptions, Collections } from './facade/collections.ts';

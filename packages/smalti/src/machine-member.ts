@@ -10,7 +10,7 @@ import {
 import type { GroupOf } from '@smalti/node';
 import { guardedGroup } from '@smalti/node/internal';
 import type { Member } from '@smalti/node/internal/types';
-import { checkShapes } from './option-shapes.ts';
+import { checkShapes, inMilliseconds } from './option-shapes.ts';
 import type { LeaveOptions, SmaltiServers } from './smalti.ts';
 
 export const COMMAND_OPTIONS = { signal: true, timeoutMs: true } as const;
@@ -45,14 +45,14 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     checkOptions(options, COMMAND_OPTIONS);
-    const send = () => this.#member.calls.execute(command, options);
+    const send = () => this.#member.calls.execute(command, inMilliseconds(options));
     return (await this.#sendTraced('command', command, send)).result;
   }
 
   /** Runs a query on this process's state. By default the read is linearizable. */
   async query(query: Query, options: ReadOptions = {}): Promise<Result> {
     checkOptions(options, QUERY_OPTIONS);
-    const { consistency = 'strong', ...rest } = options;
+    const { consistency = 'strong', ...rest } = inMilliseconds(options);
     const send = () => this.#member.calls.query(query, consistency, rest);
     return (await this.#sendTraced('query', query, send)).result;
   }

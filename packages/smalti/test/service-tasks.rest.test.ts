@@ -12,7 +12,7 @@ const planner = (send: (input: string, context: ActionContext) => unknown = () =
     commands: {
       plan(_, task: Parameters<ServiceContext['schedule']>, { schedule, time }) {
         schedule(...task);
-        return time + task[1];
+        return time + Number(task[1]);
       },
       drop: (_, key: string, { cancel }) => cancel(key),
       note: {

@@ -13,6 +13,7 @@ import {
   type Collections,
   cborCodec,
   connectSmalti,
+  type Duration,
   defineMachine,
   issueTicket,
   type Job,
@@ -20,6 +21,7 @@ import {
   openSmalti,
   type Smalti,
   type SmaltiClient,
+  type Time,
   type Transaction,
   type WorkQueue,
 } from '../src/index.ts';
@@ -59,7 +61,10 @@ interface Objects extends ReturnType<typeof createObjects> {
   readonly client: Omit<SmaltiClient, keyof Collections>;
 }
 
-type Shaped<T> = Exclude<Extract<T, object>, Uint8Array | Date | Batch | ((...given: never) => unknown)>;
+type Shaped<T> = Exclude<
+  Extract<T, object>,
+  Uint8Array | Time | Duration | Batch | ((...given: never) => unknown)
+>;
 
 /** An object must have each of its optional members that is a list or an object itself. */
 type Complete<T> = T extends Iterable<unknown> | ((...given: never) => unknown)

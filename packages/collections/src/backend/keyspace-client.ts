@@ -1,12 +1,12 @@
 import type { Clock, Logger, Random, SmaltiError } from '@smalti/core';
 import type { Changes, KvCommand, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
-import type { CallOptions, ReadConsistency } from '../calls/call-options.ts';
+import type { Call, Consistency } from '../calls/call-options.ts';
 import type { Placed } from '../calls/results.ts';
 import type { Observers } from './observers.ts';
 
 /** The connection of the typed API to a group that runs the keyspace. */
 export interface KeyspaceClient {
-  execute(command: KvCommand, options?: CallOptions): Promise<Placed>;
+  execute(command: KvCommand, options?: Call): Promise<Placed>;
   /**
    * Set if `execute` only adds the command to a transaction, whose steps share one limit on their results.
    */
@@ -15,7 +15,7 @@ export interface KeyspaceClient {
   readBefore?(key: string, member?: string): string | null;
   /** Set for a client that has connected with a ticket, whose schemas the workers do not trust. */
   readonly hasTicket?: boolean;
-  query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
+  query(query: KvQuery, consistency: Consistency, options?: Call): Promise<Placed>;
   /** Runs a query on the local replica. */
   peek(query: KvQuery): KvResult;
   /**
@@ -23,7 +23,7 @@ export interface KeyspaceClient {
    * between. A list can be split anywhere, and a page can be empty; any other result is a single page.
    * Without this member, iterators use `query` and read at most 64 MiB.
    */
-  pages?(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): AsyncIterable<KvResult>;
+  pages?(query: KvQuery, consistency: Consistency, options?: Call): AsyncIterable<KvResult>;
   /**
    * Optional. Like `peek`, but yields the result as `pages` does, from a snapshot that is taken during the
    * call. The caller must start iterating.
@@ -67,7 +67,7 @@ export interface KeyspaceClient {
    */
   cluster?(): string | null;
   /** Resolves when this process has applied the log entry at that index. */
-  reaches(at: number, options?: CallOptions): Promise<unknown>;
+  reaches(at: number, options?: Call): Promise<unknown>;
 }
 
 /** Publish and subscribe, outside the log. Names and payloads are latin1 strings. */
@@ -76,7 +76,7 @@ export interface TopicPort {
    * Sends a message after the earlier writes and messages of this process. Resolves with the number of
    * subscribers.
    */
-  publish(name: string, payload: string, options: CallOptions): Promise<number>;
+  publish(name: string, payload: string, options: Call): Promise<number>;
   /** Returns the function that unsubscribes. */
   subscribe(name: string, listener: TopicListener): () => void;
 }

@@ -2,6 +2,7 @@ import type { Clock } from '@smalti/core';
 import { withSignal } from '@smalti/core-internal';
 import type { Changes, KvCondition, KvQuery } from '@smalti/keyspace/internal/wire';
 import { pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
+import type { Checked } from '../calls/option-checks.ts';
 import { type Listen, Notifier, untilAnswered } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
 import type { ObservedQuery, Observer } from './observer.ts';
@@ -68,7 +69,7 @@ class LocalView implements StateView {
     this.#client = client;
   }
 
-  async look(query: KvQuery, options?: ReadOptions): Promise<Looked> {
+  async look(query: KvQuery, options?: Checked<ReadOptions>): Promise<Looked> {
     const client = this.#client;
     const barrier =
       options && (await client.query(BARRIER, options.consistency ?? 'strong', pickCallOptions(options)));
@@ -118,7 +119,7 @@ class LocalView implements StateView {
   }
 
   /** A member has the data already, so mirroring only waits until the member is up to date. */
-  async mirror({ key, content }: FeedSubject, options: MirrorOptions): Promise<LocalCopy> {
+  async mirror({ key, content }: FeedSubject, options: Checked<MirrorOptions>): Promise<LocalCopy> {
     const client = this.#client;
     await client.query(BARRIER, 'strong', pickCallOptions(options));
     // The change feed drops what `stateOf` has recorded for a key when a follower of that key leaves.

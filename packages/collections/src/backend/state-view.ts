@@ -1,6 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import type { Change, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/internal/wire';
 import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
+import type { Checked } from '../calls/option-checks.ts';
 import type { Listen } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
 import type { ObservedQuery } from './observer.ts';
@@ -32,7 +34,7 @@ export interface StateView {
    * @param options sets the consistency of the read. Without options, the query reads a state that is at
    * least as new as any state that this process has seen.
    */
-  look(query: KvQuery, options?: ReadOptions): Promise<Looked>;
+  look(query: KvQuery, options?: Checked<ReadOptions>): Promise<Looked>;
   /**
    * Like `look` without options, but yields the result in pages from one snapshot. The first page has the
    * conditions.
@@ -49,7 +51,7 @@ export interface StateView {
   /** Follows the changes of a key, from the moment of this call unless the request gives a start position. */
   feed(request: FeedRequest): Feed;
   /** Resolves once `peek` works on the key. */
-  mirror(request: FeedSubject, options: MirrorOptions): Promise<LocalCopy>;
+  mirror(request: FeedSubject, options: Checked<MirrorOptions>): Promise<LocalCopy>;
 }
 
 export interface Looked {

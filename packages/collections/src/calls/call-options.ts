@@ -1,4 +1,6 @@
 import type { OptionNames } from '@smalti/core-internal';
+import type { Duration } from './durations.ts';
+import type { Checked } from './option-checks.ts';
 
 /** The timeout and the abort signal of a call. */
 export interface CallOptions {
@@ -12,7 +14,7 @@ export interface CallOptions {
    * error's `outcome` shows whether a write may still be applied. A call that waits for a lock, a job, a
    * job's result or the value of a `once` has no default timeout.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: Duration;
 }
 
 export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs: true };
@@ -25,7 +27,7 @@ export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs:
  * - `{ maxAgeMs }` reads that same state if it is known to be at most `maxAgeMs` milliseconds out of date,
  *   and otherwise behaves like `strong`.
  */
-export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: number };
+export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: Duration };
 
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
@@ -38,8 +40,14 @@ export interface ReadOptions extends CallOptions {
 
 export const READ_OPTIONS: OptionNames<ReadOptions> = { ...CALL_OPTIONS, consistency: true };
 
+/** The options of a call as they are passed on to the group. */
+export type Call = Checked<CallOptions>;
+
+/** The consistency of a read as it is passed on to the group. */
+export type Consistency = NonNullable<Checked<ReadOptions>['consistency']>;
+
 /** Picks the options that are passed on to the group. */
-export function pickCallOptions({ signal, timeoutMs }: CallOptions): CallOptions {
+export function pickCallOptions({ signal, timeoutMs }: Call): Call {
   return {
     ...(signal === undefined ? {} : { signal }),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),

@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
-import { checkOptions, type OptionNames } from '@smalti/core-internal';
-import { isTimestamp } from './durations.ts';
+import { checkOptions, type OptionNames, tagOf } from '@smalti/core-internal';
+import { type Duration, isTemporalDuration, isTimestamp, millisecondsOf } from './durations.ts';
 import { describeValue } from './stored-text.ts';
 
 /** Checks the value of an option, and returns it in the form that the code uses. */
@@ -20,7 +20,12 @@ const checkSignal: Rule = (where, option, value) => {
 const checkTimeout: Rule = (where, option, value) => {
   const ms = toDuration(where, option, value);
   if (Number.isFinite(ms) && ms >= 0) return ms;
-  throw badOption(where, option, ms, 'a finite number of milliseconds, at least 0');
+  throw badOption(
+    where,
+    option,
+    ms,
+    `a finite number of milliseconds, at least 0${rangeAdvice(option, ms, 0)}`,
+  );
 };
 
 /**
@@ -30,6 +35,10 @@ const checkTimeout: Rule = (where, option, value) => {
 const RULES_BY_OPTION: Readonly<Record<string, Rule>> = {
   signal: checkSignal,
   timeoutMs: checkTimeout,
+  consistency: (where, _, value) => {
+    const { maxAgeMs } = value as { readonly maxAgeMs?: unknown };
+    return isTemporalDuration(maxAgeMs) ? { maxAgeMs: toDuration(where, 'maxAgeMs', maxAgeMs) } : value;
+  },
   ttlMs: toDuration,
   delayMs: toDuration,
   leaseMs: toDuration,
@@ -73,6 +82,18 @@ const OTHER_LIBRARY_NAMES: Readonly<Record<string, string>> = {
   tz: 'timeZone',
 };
 
+/** The durations that {@link readOptions} converts to milliseconds. */
+type ConvertedOption = 'timeoutMs' | 'ttlMs' | 'delayMs' | 'leaseMs' | 'graceMs' | 'retryMs';
+
+/** Options as {@link readOptions} returns them. */
+export type Checked<Options> = {
+  [Name in keyof Options]: Name extends ConvertedOption
+    ? Exclude<Options[Name], Exclude<Duration, number>>
+    : Name extends 'consistency'
+      ? Exclude<Options[Name], object> | { readonly maxAgeMs: number }
+      : Options[Name];
+};
+
 /**
  * Checks the names and types of options. An option that is null counts as not given, and a number may be a
  * string of digits, as environment variables are.
@@ -84,7 +105,7 @@ export function readOptions<Options extends object>(
   where: string,
   given: Options,
   known: OptionNames<Options>,
-): Options {
+): Checked<Options> {
   checkNames(where, given, known);
   const values = given as Readonly<Record<string, unknown>>;
   const read: Record<string, unknown> = {};
@@ -94,7 +115,7 @@ export function readOptions<Options extends object>(
     if (value === null) continue;
     read[option] = value === undefined ? value : (RULES_BY_OPTION[option]?.(where, option, value) ?? value);
   }
-  return read as Options;
+  return read as Checked<Options>;
 }
 
 function checkNames(where: string, given: object, known: Readonly<Record<string, true>>): void {
@@ -117,12 +138,51 @@ export function toNumber(where: string, option: string, value: unknown): number 
   return number;
 }
 
-/** @throws SmaltiError `BAD_OPTION` if the value is not a number, or is a timestamp. */
+/**
+ * Returns the milliseconds of a duration.
+ * @throws SmaltiError `BAD_OPTION` if the value is no {@link Duration}, or is a timestamp.
+ */
 export function toDuration(where: string, option: string, value: unknown): number {
-  const ms = toNumber(where, option, value);
-  if (!isTimestamp(ms)) return ms;
-  const expected = `a duration, not the timestamp of ${new Date(ms).toISOString()}: subtract Date.now()`;
+  const given = millisecondsOf(value);
+  const ms = typeof given === 'string' && given.trim() !== '' ? Number(given) : given;
+  if (typeof ms !== 'number' || (Number.isNaN(ms) && typeof given === 'string'))
+    throw badOption(
+      where,
+      option,
+      value,
+      `a number of milliseconds or a Temporal.Duration${typeAdvice(option, value)}`,
+    );
+  if (!isTimestamp(ms) || isTemporalDuration(value)) return ms;
+  const expected = `a duration, not the timestamp of ${new Date(ms).toISOString()}: subtract Date.now(), or for "forever", omit the option or write a century`;
   throw badOption(where, option, ms, expected);
+}
+
+/**
+ * Rounds a duration up to whole milliseconds.
+ * @throws SmaltiError `BAD_OPTION` if it is less than `min`, or too long to be stored.
+ */
+export function wholeMs(where: string, option: string, ms: number, min: number): number {
+  const whole = Math.ceil(ms);
+  if (Number.isSafeInteger(whole) && whole >= min) return whole === 0 ? 0 : whole;
+  throw badOption(
+    where,
+    option,
+    whole,
+    `a whole number of at least ${min}${rangeAdvice(option, whole, min)}`,
+  );
+}
+
+function typeAdvice(option: string, value: unknown): string {
+  if (isTemporalDuration(value)) return ' without months and years, whose length varies: use days';
+  if (!/^(Date|Temporal\..*)$/.test(tagOf(value))) return '';
+  return option === 'delayMs' ? ': for a time, use runAt' : ': subtract the current time';
+}
+
+function rangeAdvice(option: string, ms: number, min: number): string {
+  if (ms > min) return ': for "forever", write a century, or omit an option that has no limit by default';
+  if (Number.isNaN(ms)) return '';
+  const other = option === 'delayMs' ? ', or pass the time as runAt' : '';
+  return `: if it counts to a time that may have passed, use Math.max(${min}, …)${other}`;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { type Codec, SmaltiError } from '@smalti/core';
+import { tagOf } from '@smalti/core-internal';
 import { Latin1Writer, latin1Of } from '@smalti/keyspace/internal/wire';
 
 /**
@@ -79,6 +80,7 @@ export function describeValue(value: unknown): string {
   if (Array.isArray(value)) return 'an array';
   if (value instanceof Date) return 'a Date';
   if (value instanceof Promise) return 'a promise';
+  if (tagOf(value).startsWith('Temporal.')) return `the ${tagOf(value)} ${value}`;
   if (typeof value === 'object') return 'an object';
   return typeof value === 'function' || typeof value === 'symbol'
     ? `a ${typeof value}`

@@ -2,6 +2,7 @@ import type { OptionNames } from '@smalti/core-internal';
 import { ClosableIterator, checkOptions } from '@smalti/core-internal';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-options.ts';
+import type { Duration } from '../calls/durations.ts';
 import { checkFunction, readOptions, wholeNumber } from '../calls/option-checks.ts';
 import type { Changed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
@@ -57,7 +58,7 @@ export interface CloseOptions {
    * Without a majority, `close` can take about four seconds longer. A member that is `ephemeral`, or that a
    * learner replaces as a voter, can wait [up to a minute](docs/reference/members.md#scaling-down) more.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: Duration;
 }
 
 const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true };
@@ -77,9 +78,9 @@ const CLOSE_TIMEOUT_MS = 5_000;
  * - Methods such as `entries` and `values` return async iterators: use `for await` or `Array.fromAsync`. They
  *   throw if their `signal` aborts or the process closes. Leaving a loop, or calling `return()`, releases any
  *   iterator at once, also while it waits.
- * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. Durations
- *   are milliseconds, so `'5s'` is invalid, and so is a timestamp such as `Date.now() + 5_000`. An invalid
- *   option throws `BAD_OPTION`.
+ * - An option that is `null` counts as not given, and a number may be a string such as `'5000'`. A
+ *   {@link Duration} is milliseconds or a `Temporal.Duration`, so `'5s'` is invalid, and so is a timestamp
+ *   such as `Date.now() + 5_000`. An invalid option throws `BAD_OPTION`.
  * - A name holds one type of collection. A call of another type on that name fails with `REJECTED`.
  * - While a voter is out of memory, writes that add data fail with `OUT_OF_MEMORY`. Locks and workers keep
  *   working within a [reserve](docs/reference/memory.md).
@@ -522,7 +523,9 @@ export class Collections {
   async close(options: CloseOptions = {}): Promise<void> {
     checkOptions('close', options, CLOSE_OPTIONS);
     const { timeoutMs = CLOSE_TIMEOUT_MS } =
-      options.timeoutMs === Number.POSITIVE_INFINITY ? options : readOptions('close', options, CLOSE_OPTIONS);
+      options.timeoutMs === Number.POSITIVE_INFINITY
+        ? { timeoutMs: options.timeoutMs }
+        : readOptions('close', options, CLOSE_OPTIONS);
     await this.#shutdown.close(timeoutMs);
   }
 
@@ -536,7 +539,12 @@ export class Collections {
     const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
     const read = readOptions(where, options === undefined ? ({} as Options) : options, known);
     const hasSchema = (read as ValueOptions<unknown>).schema !== undefined;
-    return newHandle<C>({ client: this.#client, where, hasSchema, make: (client) => make(client, read) });
+    return newHandle<C>({
+      client: this.#client,
+      where,
+      hasSchema,
+      make: (client) => make(client, read as Options),
+    });
   }
 }
 

@@ -18,12 +18,21 @@ import type {
 } from '../backend/state-view.ts';
 import {
   CALL_OPTIONS,
+  type Call,
   type CallOptions,
   pickCallOptions,
   READ_OPTIONS,
   type ReadOptions,
 } from '../calls/call-options.ts';
-import { readOptions, toDuration, toList, wholeNumber } from '../calls/option-checks.ts';
+import type { Duration } from '../calls/durations.ts';
+import {
+  type Checked,
+  readOptions,
+  toDuration,
+  toList,
+  wholeMs,
+  wholeNumber,
+} from '../calls/option-checks.ts';
 import {
   type Changed,
   type Condition,
@@ -77,7 +86,7 @@ export class StoredKey {
    * Checks and normalizes options.
    * @throws SmaltiError `BAD_OPTION`
    */
-  options<Options extends object>(options: Options, known: OptionNames<Options>): Options {
+  options<Options extends object>(options: Options, known: OptionNames<Options>): Checked<Options> {
     return readOptions(this.where, options, known);
   }
 
@@ -85,8 +94,8 @@ export class StoredKey {
    * Checks options, and returns those that are passed on to the group.
    * @throws SmaltiError `BAD_OPTION`
    */
-  callOf<Options extends CallOptions>(options: Options, known: OptionNames<Options>): CallOptions {
-    return pickCallOptions(this.options(options, known));
+  callOf<Options extends CallOptions>(options: Options, known: OptionNames<Options>): Call {
+    return pickCallOptions(this.options(options, known) as Call);
   }
 
   /**
@@ -102,15 +111,15 @@ export class StoredKey {
    * @throws SmaltiError `BAD_OPTION`
    */
   ttlOf({ ttlMs }: { readonly ttlMs?: number }): number | undefined {
-    return ttlMs === undefined ? undefined : this.whole('ttlMs', Math.ceil(ttlMs), 1);
+    return ttlMs === undefined ? undefined : wholeMs(this.where, 'ttlMs', ttlMs, 1);
   }
 
   /**
    * Checks the argument of `expire`, for which 0 is valid, and null removes the TTL.
    * @throws SmaltiError `BAD_OPTION`
    */
-  newTtl(ttlMs: number | null): number | null {
-    return ttlMs === null ? null : this.whole('ttlMs', Math.ceil(toDuration(this.where, 'ttlMs', ttlMs)), 0);
+  newTtl(ttlMs: Duration | null): number | null {
+    return ttlMs === null ? null : wholeMs(this.where, 'ttlMs', toDuration(this.where, 'ttlMs', ttlMs), 0);
   }
 
   /**

@@ -7,7 +7,7 @@ import {
   waiterRefreshMs,
 } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
-import type { CallOptions } from '../calls/call-options.ts';
+import type { Call } from '../calls/call-options.ts';
 import { subjectGuard, throwIfError } from '../calls/results.ts';
 import type { LockTerms } from './lock-options.ts';
 
@@ -81,7 +81,7 @@ export class Claim {
   }
 
   /** Asks for a permit. A holder that asks again keeps its permit and its token. */
-  async ask(rank: WaiterRank, call: CallOptions): Promise<Permit | Refusal> {
+  async ask(rank: WaiterRank, call: Call): Promise<Permit | Refusal> {
     const { name, ttlMs: ttl, permits, note } = this.terms;
     const { result, until } = await this.#send(
       { op: 'lock', name, holder: this.holder, ttl, permits, note, ...rank },
@@ -100,7 +100,7 @@ export class Claim {
   }
 
   /** Returns the new end of the lease, or null if the lock is not held any more. */
-  async renew(call: CallOptions): Promise<number | null> {
+  async renew(call: Call): Promise<number | null> {
     const { name, ttlMs: ttl, permits, note } = this.terms;
     const { result, until } = await this.#send(
       { op: 'acquire', name, holder: this.holder, ttl, permits, note, when: 'held' },
@@ -115,7 +115,7 @@ export class Claim {
    *
    * @returns true if the group has answered that this holder had no permit.
    */
-  async release(call: CallOptions = {}): Promise<boolean> {
+  async release(call: Call = {}): Promise<boolean> {
     if (!this.#mayHold) return false;
     return await this.client
       .execute({ op: 'release', name: this.terms.name, holder: this.holder }, call)
@@ -131,7 +131,7 @@ export class Claim {
    *
    * @param cluster the cluster that has granted the permit. A restored one may have forgotten later grants.
    */
-  async proveAlone(token: number, cluster: string | null, call: CallOptions): Promise<Proof> {
+  async proveAlone(token: number, cluster: string | null, call: Call): Promise<Proof> {
     const { client, terms } = this;
     const holds = (key: string, member: string): Promise<boolean> =>
       client.execute({ op: 'transaction', conditions: [{ key, member, token }], steps: [] }, call).then(
@@ -148,7 +148,7 @@ export class Claim {
 
   async #send(
     command: KvCommand,
-    call: CallOptions,
+    call: Call,
   ): Promise<{ readonly result: KvResult; readonly until: number }> {
     // Count the lease from before the command is sent, so that the lease expires in this process before it
     // expires in the group.

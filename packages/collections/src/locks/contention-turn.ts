@@ -7,7 +7,7 @@ import {
 } from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
-import type { CallOptions } from '../calls/call-options.ts';
+import type { Call } from '../calls/call-options.ts';
 import { type Condition, textIn } from '../calls/results.ts';
 import { continuous, Deadline } from '../waiting/deadline.ts';
 import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
@@ -84,12 +84,7 @@ export class ContentionTurn {
    * @param maxTurnMs the next caller in the wait queue goes ahead after this time, so that one slow function
    * cannot block the queue.
    */
-  constructor(
-    client: Backend,
-    options: CallOptions,
-    maxTurnMs: number,
-    message: (timeoutMs: number) => string,
-  ) {
+  constructor(client: Backend, options: Call, maxTurnMs: number, message: (timeoutMs: number) => string) {
     const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS } = options;
     this.#client = client;
     this.#contention = contentionOf(client);

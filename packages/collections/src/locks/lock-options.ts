@@ -1,6 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
 import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace/internal/wire';
+import type { Duration } from '../calls/durations.ts';
 import { badOption, readOptions } from '../calls/option-checks.ts';
 import { type Name, textToStored, toStored, toText } from '../calls/stored-text.ts';
 
@@ -15,9 +16,9 @@ export interface LockOptions {
    * shorten a lease. Time during which the whole group was down does not count against the TTL either, except
    * in a single process without ports. [Group time](docs/internals/group-time.md#jumps) has the details.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: Duration;
   /** How many holders the lock can have at once. Use the same number in all processes. While a process holds
-   * the lock, its requests with another number fail with `BAD_OPTION`. Default 1. */
+   * the lock with a smaller number, its requests obey that number. Default 1. */
   readonly permits?: number;
   /**
    * A note about the holder, such as its host name. The note is shown by `holders()` and in timeout errors.
@@ -46,13 +47,18 @@ export function parseLockTerms(name: Name, options: LockOptions): LockTerms {
   const stored = toStored(name, 'the name of a lock');
   const where = `lock ${toText(stored)}`;
   const { ttlMs = DEFAULT_TTL_MS, permits = 1, note = '' } = readOptions(where, options, LOCK_OPTIONS);
-  const ttl = Math.ceil(ttlMs);
   if (stored.length > MAX_LOCK_NAME_BYTES) {
     const text = `${where}: name has ${stored.length} bytes, but at most ${MAX_LOCK_NAME_BYTES} are allowed`;
     throw new SmaltiError('BAD_OPTION', text, { details: { option: 'name' } });
   }
+  const ttl = Math.ceil(ttlMs);
   if (!(Number.isSafeInteger(ttl) && ttl >= MIN_TTL_MS))
-    throw badOption(where, 'ttlMs', ttlMs, `at least ${MIN_TTL_MS} ms`);
+    throw badOption(
+      where,
+      'ttlMs',
+      ttlMs,
+      `at least ${MIN_TTL_MS} ms, and finite; a holder renews its lock for as long as it runs`,
+    );
   if (!(Number.isInteger(permits) && permits >= 1 && permits <= MAX_PERMITS))
     throw badOption(where, 'permits', permits, `a whole number from 1 to ${MAX_PERMITS}`);
   const storedNote = typeof note === 'string' ? textToStored(note) : toStored(note, `the note of ${where}`);

@@ -1,6 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import {
   CALL_OPTIONS,
+  type Call,
   type CallOptions,
   pickCallOptions,
   READ_OPTIONS,
@@ -133,7 +134,7 @@ export class Lock {
     return holders.sort((a, b) => a.token - b.token);
   }
 
-  #parseCallOptions(options: CallOptions): CallOptions {
+  #parseCallOptions(options: CallOptions): Call {
     return readOptions(this.#terms.where, options, CALL_OPTIONS);
   }
 }

@@ -1,8 +1,7 @@
 import { SmaltiError, type Timer } from '@smalti/core';
 import { withSignal } from '@smalti/core-internal';
 import type { Backend } from '../backend/state-view.ts';
-import type { CallOptions } from '../calls/call-options.ts';
-import { badOption } from '../calls/option-checks.ts';
+import type { Call } from '../calls/call-options.ts';
 import { scoredOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import { Deadline } from '../waiting/deadline.ts';
@@ -23,7 +22,8 @@ const NOT_REENTRANT_HINT = 'locks are not reentrant, so taking a lock inside its
 
 /** The permits of one lock that this process holds. */
 interface Holding {
-  readonly permits: number;
+  /** Counts the holders by the option `permits` with which they have asked. */
+  readonly holdersByPermits: Map<number, number>;
   count: number;
   warning: Timer | null;
 }
@@ -42,7 +42,7 @@ export class ProcessLocks {
   }
 
   /** @param caller the caller's signal. When it aborts, so does the signal of the held lock. */
-  async acquire(terms: LockTerms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
+  async acquire(terms: LockTerms, options: Call, caller: AbortSignal | undefined): Promise<Held> {
     let timeoutText: string | undefined;
     const message = (timeoutMs: number): string => {
       const holder = this.#holdsAllPermits(terms) ? 'this process itself' : 'others';
@@ -57,9 +57,9 @@ export class ProcessLocks {
       }
       const closing = this.shutdown.stop;
       return await this.#request(terms, options, async (claim, call) => {
-        this.#warnOfSelfWait(terms);
+        this.#warnOfSelfWait(claim.terms);
         const permit = await this.#waiters.acquire(claim, new Deadline(this.client.clock, call, message));
-        return this.#createHeld(claim, permit, closing, caller);
+        return this.#createHeld(terms, claim, permit, closing, caller);
       });
     } catch (error) {
       if (!(error instanceof SmaltiError) || error.message !== timeoutText) throw error;
@@ -68,11 +68,7 @@ export class ProcessLocks {
     }
   }
 
-  tryAcquire(
-    terms: LockTerms,
-    options: CallOptions,
-    caller: AbortSignal | undefined,
-  ): Promise<Held | undefined> {
+  tryAcquire(terms: LockTerms, options: Call, caller: AbortSignal | undefined): Promise<Held | undefined> {
     const closing = this.shutdown.stop;
     return this.#request(terms, options, async (claim, { signal, timeoutMs }) => {
       let permit: Permit | null = null;
@@ -84,25 +80,20 @@ export class ProcessLocks {
       } finally {
         if (permit === null) void this.shutdown.track(claim.release());
       }
-      return permit === null ? undefined : this.#createHeld(claim, permit, closing, caller);
+      return permit === null ? undefined : this.#createHeld(terms, claim, permit, closing, caller);
     });
   }
 
   /** Runs a lock request. `close` aborts the request once all work has drained. */
   async #request<T>(
     terms: LockTerms,
-    options: CallOptions,
-    request: (claim: Claim, call: CallOptions & { readonly signal: AbortSignal }) => Promise<T>,
+    options: Call,
+    request: (claim: Claim, call: Call & { readonly signal: AbortSignal }) => Promise<T>,
   ): Promise<T> {
     const { drained } = this.shutdown;
     drained.throwIfAborted();
-    const permits = this.#holdings.get(terms.name)?.permits ?? terms.permits;
-    if (permits !== terms.permits) {
-      const expected = `${permits}, with which this process holds the lock; use one number for each name`;
-      throw badOption(terms.where, 'permits', terms.permits, expected);
-    }
     try {
-      const claim = new Claim(this.client, terms);
+      const claim = new Claim(this.client, { ...terms, permits: this.#permitsFor(terms) });
       return await this.shutdown.track(
         withSignal([options.signal, drained], (signal) => request(claim, { ...options, signal })),
       );
@@ -115,16 +106,34 @@ export class ProcessLocks {
     }
   }
 
-  #createHeld(claim: Claim, permit: Permit, closing: AbortSignal, caller: AbortSignal | undefined): Held {
+  /**
+   * A request obeys the smallest `permits` among this process's holders, so that a changed number never
+   * admits more holders than one of them relies on.
+   */
+  #permitsFor({ name, permits }: LockTerms): number {
+    return Math.min(permits, ...(this.#holdings.get(name)?.holdersByPermits.keys() ?? []));
+  }
+
+  #createHeld(
+    { name, permits }: LockTerms,
+    claim: Claim,
+    permit: Permit,
+    closing: AbortSignal,
+    caller: AbortSignal | undefined,
+  ): Held {
     if (this.shutdown.drained.aborted) {
       void this.shutdown.track(claim.release());
       this.shutdown.drained.throwIfAborted();
     }
-    const { name, permits } = claim.terms;
-    const holding = this.#holdings.get(name) ?? { permits, count: 0, warning: null };
+    const holding = this.#holdings.get(name) ?? { holdersByPermits: new Map(), count: 0, warning: null };
     this.#holdings.set(name, holding);
+    const { holdersByPermits } = holding;
     holding.count++;
+    holdersByPermits.set(permits, (holdersByPermits.get(permits) ?? 0) + 1);
     const ended = (): void => {
+      const left = (holdersByPermits.get(permits) ?? 0) - 1;
+      if (left > 0) holdersByPermits.set(permits, left);
+      else holdersByPermits.delete(permits);
       holding.warning?.cancel();
       holding.warning = null;
       if (--holding.count === 0) this.#holdings.delete(name);
@@ -146,8 +155,8 @@ export class ProcessLocks {
     });
   }
 
-  #holdsAllPermits({ name, permits }: LockTerms): boolean {
-    return (this.#holdings.get(name)?.count ?? 0) >= permits;
+  #holdsAllPermits(terms: LockTerms): boolean {
+    return (this.#holdings.get(terms.name)?.count ?? 0) >= this.#permitsFor(terms);
   }
 
   /** Returns the end of the message for a wait that has timed out. */

@@ -1,7 +1,7 @@
+import type { Rate } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
 import { warnOnce } from '../calls/warnings.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
-import type { RateLimit } from './rate-limit.ts';
 
 /** The maximum number of limiter names that a process remembers. */
 const MAX_NAMES = 1_000;
@@ -21,7 +21,7 @@ export interface SeenWindow {
  * are compared.
  */
 interface KnownRate {
-  readonly rate: RateLimit;
+  readonly rate: Rate;
   sample?: SeenWindow;
 }
 
@@ -34,10 +34,10 @@ const knownRates = new WeakMap<Backend, Map<string, KnownRate>>();
  */
 export class RateConflicts {
   readonly #storedKey: StoredKey;
-  readonly #rate: RateLimit;
+  readonly #rate: Rate;
   readonly #knownRate: KnownRate;
 
-  constructor(at: StoredKey, rate: RateLimit) {
+  constructor(at: StoredKey, rate: Rate) {
     const names = knownRates.get(at.client) ?? new Map<string, KnownRate>();
     this.#storedKey = at;
     this.#rate = rate;

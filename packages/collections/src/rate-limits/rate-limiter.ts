@@ -3,12 +3,13 @@ import {
   findWindow,
   type KvResult,
   MAX_OPEN_WINDOWS,
+  type Rate,
   type RateWindow,
   TOO_MANY_WINDOWS,
 } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
-import { badOption } from '../calls/option-checks.ts';
+import { badOption, type Checked } from '../calls/option-checks.ts';
 import { integerOf, throwIfError } from '../calls/results.ts';
 import { isWellFormed, type Name, textToStored } from '../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../calls/warnings.ts';
@@ -78,7 +79,7 @@ interface Answer {
  */
 export class RateLimiter {
   readonly #storedKey: StoredKey;
-  readonly #rate: RateLimit;
+  readonly #rate: Rate;
   readonly #rateCheck: RateConflicts;
 
   /** Instances are created by `Collections.rateLimiter`. */
@@ -171,7 +172,12 @@ export class RateLimiter {
     throw badOption(this.#storedKey.where, 'cost', cost, 'a number of at least 0');
   }
 
-  async #change(how: 'consume' | 'refund', key: string, cost: number, read: RefundOptions): Promise<Answer> {
+  async #change(
+    how: 'consume' | 'refund',
+    key: string,
+    cost: number,
+    read: Checked<RefundOptions>,
+  ): Promise<Answer> {
     const at = this.#storedKey;
     const window = read.window === undefined ? null : at.whole('window', read.window, 0);
     const command = { op: 'limit', name: at.key, key, how, cost, window, ...this.#rate } as const;

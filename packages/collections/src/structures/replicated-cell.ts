@@ -3,6 +3,7 @@ import type { KvPlainCommand, KvResult } from '@smalti/keyspace/internal/wire';
 import { textOf } from '@smalti/keyspace/internal/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
+import type { Duration } from '../calls/durations.ts';
 import { checkNextGiven } from '../calls/option-checks.ts';
 import {
   type Changed,
@@ -39,7 +40,7 @@ export interface CellOptions extends CallOptions {
    * The value expires after this many milliseconds of [group time](docs/reference/words.md#group-time).
    * Default: no TTL.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: Duration;
 }
 
 const MAX_SHORT_VALUE_BYTES = 256;
@@ -113,10 +114,10 @@ export class ReplicatedCell<V> {
 
   /**
    * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. An
-   * `updater` that modifies its argument must return the value, or the call fails with `BAD_OPTION`. Calls
-   * run one at a time in this process, and are retried if another process changes the value, so `updater`
-   * must have no side effects. The cell keeps its TTL unless you pass `ttlMs`. The result is `{ value, at }`,
-   * with the new value.
+   * `updater` that modifies its argument must return the value, unless it has emptied it, or the call fails
+   * with `BAD_OPTION`. Calls run one at a time in this process, and are retried if another process changes
+   * the value, so `updater` must have no side effects. The cell keeps its TTL unless you pass `ttlMs`. The
+   * result is `{ value, at }`, with the new value.
    *
    * @example
    * ```ts
@@ -163,7 +164,7 @@ export class ReplicatedCell<V> {
    * Sets the TTL without rewriting the value. Null removes the TTL, and 0 clears the cell. `changed` is false
    * if the cell is empty.
    */
-  async expire(ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
+  async expire(ttlMs: Duration | null, options: CallOptions = {}): Promise<Changed> {
     const { key } = this.#storedKey;
     const ms = this.#storedKey.newTtl(ttlMs);
     const command: KvPlainCommand =

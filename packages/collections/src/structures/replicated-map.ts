@@ -3,6 +3,7 @@ import { isOptionsObject, type OptionNames } from '@smalti/core-internal';
 import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/internal/wire';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
+import type { Duration } from '../calls/durations.ts';
 import { badOption, checkIterable, checkNextGiven, isIterable } from '../calls/option-checks.ts';
 import {
   type Changed,
@@ -39,7 +40,7 @@ export interface EntryOptions extends CallOptions {
    * The entry expires after this many milliseconds of [group time](docs/reference/words.md#group-time).
    * Default: no TTL.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: Duration;
   /**
    * With `absent`, an entry is written only if its key does not exist, and with `present` only if it does. By
    * default it is always written. In a transaction, the write needs a `get` that has shown the same.
@@ -145,10 +146,10 @@ export class ReplicatedMap<V> {
 
   /**
    * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. An
-   * `updater` that modifies its argument must return the value, or the call fails with `BAD_OPTION`. Calls
-   * for one key run one at a time in this process, and are retried if another process changes the value, so
-   * `updater` must have no side effects. The entry keeps its TTL unless you pass `ttlMs`. The result is
-   * `{ value, at }`, with the new value.
+   * `updater` that modifies its argument must return the value, unless it has emptied it, or the call fails
+   * with `BAD_OPTION`. Calls for one key run one at a time in this process, and are retried if another
+   * process changes the value, so `updater` must have no side effects. The entry keeps its TTL unless you
+   * pass `ttlMs`. The result is `{ value, at }`, with the new value.
    *
    * @example
    * ```ts
@@ -199,7 +200,7 @@ export class ReplicatedMap<V> {
    * Sets an entry's TTL without rewriting its value. Null removes the TTL, and 0 deletes the entry. `changed`
    * is false if there is no entry.
    */
-  async expire(key: Name, ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
+  async expire(key: Name, ttlMs: Duration | null, options: CallOptions = {}): Promise<Changed> {
     return await this.#storedKey.change(
       {
         op: 'hexpire',

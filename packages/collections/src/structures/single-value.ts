@@ -7,7 +7,14 @@ import {
   type KvStep,
   parseDecimal,
 } from '@smalti/keyspace/internal/wire';
-import { CALL_OPTIONS, type CallOptions, pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
+import {
+  CALL_OPTIONS,
+  type Call,
+  type CallOptions,
+  pickCallOptions,
+  type ReadOptions,
+} from '../calls/call-options.ts';
+import type { Duration } from '../calls/durations.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
 import { type Condition, type Exchanged, inexactSumError, subjectGuard, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
@@ -19,7 +26,7 @@ import { ContentionTurn } from '../locks/contention-turn.ts';
 /** The options of `compareExchange` and `update`. */
 export interface ReplaceOptions extends CallOptions {
   /** The new value expires after this many milliseconds. Default: it keeps the TTL of the old value. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: Duration;
 }
 
 /** The options of `increment`. */
@@ -28,7 +35,7 @@ export interface IncrementOptions extends CallOptions {
    * A counter that this call creates expires after this many milliseconds. An existing counter keeps its TTL.
    * Default: no TTL.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: Duration;
 }
 
 const TTL_OPTIONS: OptionNames<ReplaceOptions & IncrementOptions> = { ...CALL_OPTIONS, ttlMs: true };
@@ -125,8 +132,13 @@ export class SingleValue<V> {
         return updater(current);
       },
       build: (next: Next, stored) => {
-        if (next === undefined && stored !== null && this.#codec.isModified(current as V, stored)) {
-          const text = `${where}: the updater has modified ${this.#valueLabel} and returned undefined, which would delete it; return the new value, or leave the argument unchanged to delete it`;
+        if (
+          next === undefined &&
+          stored !== null &&
+          !isEmptied(current) &&
+          this.#codec.isModified(current as V, stored)
+        ) {
+          const text = `${where}: the updater has modified ${this.#valueLabel} and returned undefined, which would delete it; return the new value, or to delete it, leave the argument unchanged, for example by modifying a structuredClone of it`;
           throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
         }
         return this.#buildWrite(next, expiry, this.#codec.basisOf(stored)) as Promise<Write<Next>>;
@@ -137,7 +149,7 @@ export class SingleValue<V> {
   /** Applies the write that `plan` derives from the stored value, and starts again if that value changes. */
   async #readAndWrite<Next, Value>(
     method: string,
-    call: CallOptions,
+    call: Call,
     plan: Plan<Next, Value>,
   ): Promise<Updated<Value>> {
     const { client, where } = this.#storedKey;
@@ -241,4 +253,15 @@ export class SingleValue<V> {
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     return { step: this.#address.write(stored, 'always', expiry), value: this.#codec.fromStored(stored) };
   }
+}
+
+/**
+ * An updater often removes an item, and then deletes the value if that was the last. Deleting it loses
+ * nothing.
+ */
+function isEmptied(value: unknown): boolean {
+  if (value instanceof Map || value instanceof Set) return value.size === 0;
+  const isPlain =
+    Array.isArray(value) || (value != null && Object.getPrototypeOf(value) === Object.prototype);
+  return isPlain && Object.keys(value as object).length === 0;
 }

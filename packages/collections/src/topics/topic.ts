@@ -6,6 +6,7 @@ import { Fifo } from '@smalti/keyspace/internal/wire';
 import type { TopicListener, TopicPort } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions } from '../calls/call-options.ts';
+import type { Duration } from '../calls/durations.ts';
 import { readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
 import { throwIfFailed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
@@ -18,7 +19,7 @@ export interface SubscribeOptions {
   /** Ends the subscription, or the wait for the subscription to begin. */
   readonly signal?: AbortSignal;
   /** How long to wait for the subscription to begin, in milliseconds. Default 15,000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: Duration;
   /**
    * When the unread messages take more bytes than this, the oldest are dropped, and the subscription yields
    * `lagged`. Default 8 MiB.

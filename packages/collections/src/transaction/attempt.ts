@@ -2,7 +2,7 @@ import { SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, type KvStep, OK, textOf } from '@smalti/keyspace/internal/wire';
 import { conditionsOn, viewOf } from '../backend/local-view.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../backend/state-view.ts';
-import type { CallOptions } from '../calls/call-options.ts';
+import type { Call } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
 import type { Condition, Placed } from '../calls/results.ts';
 import type { Job } from '../jobs/worker/job.ts';
@@ -19,8 +19,8 @@ export interface Transaction {
    * The view lacks `wait`, `watch`, `mirror`, `update` and `compareExchange`, and on a client its `peek`
    * throws. Of a job queue, only `put`, `putAll`, `cancel` and `retry` can take part, so a transaction cannot
    * read a queue. Locks, topics and rate limiters cannot take part. `increment` needs a collection without a
-   * `schema`. An unsupported method fails with `BAD_OPTION`, and so does a call with its own `signal` or
-   * `timeoutMs`.
+   * `schema`. An unsupported method fails with `BAD_OPTION`, and so does a call with another `signal` or
+   * `timeoutMs` than the transaction's.
    *
    * Writes have no result, so two kinds of write need a read before them, and fail with `BAD_OPTION` without
    * it. A map's write with the option `if`, and `set` of a once, need a `get` which shows that they will not
@@ -81,6 +81,7 @@ export class Attempt implements Transaction {
   readonly #client: Backend;
   readonly #catchUp: () => Promise<Placed>;
   readonly #drainedIterators: DrainedIterators;
+  readonly #call: Call;
   readonly #writeCalls: WriteCall[] = [];
   readonly #jobs: Job<unknown>[] = [];
   /** The reads in flight. */
@@ -93,8 +94,10 @@ export class Attempt implements Transaction {
    * @param upToDate resolves when this process has applied every write that was acknowledged before the
    * transaction.
    * @param drained is shared by all attempts of the transaction.
+   * @param call the transaction's own signal and timeout.
    */
-  constructor(client: Backend, upToDate: () => Promise<Placed>, drained: DrainedIterators) {
+  constructor(client: Backend, upToDate: () => Promise<Placed>, drained: DrainedIterators, call: Call) {
+    this.#call = call;
     this.#drainedIterators = drained;
     this.#client = client;
     this.#catchUp = upToDate;
@@ -183,7 +186,9 @@ export class Attempt implements Transaction {
     }
     if (isRemoval(name) && !this.#readCollections.has(where)) throw lostItemError(what);
     const steps: KvStep[] = [];
-    const failure = Promise.resolve(call(createWriteBackend(what, steps, this.#client, this.read))).then(
+    const failure = Promise.resolve(
+      call(createWriteBackend(what, steps, this.#client, this.read, this.#call)),
+    ).then(
       () => null,
       (error: unknown) => ({ error }),
     );
@@ -219,11 +224,8 @@ export class Attempt implements Transaction {
   }
 
   #createReadBackend(what: string): Backend {
-    const look = async (
-      query: KvQuery,
-      options?: CallOptions,
-    ): Promise<Looked & { readonly placed: Placed }> => {
-      refuseCallOptions(what, options);
+    const look = async (query: KvQuery, options?: Call): Promise<Looked & { readonly placed: Placed }> => {
+      refuseOwnOptions(what, options, this.#call);
       const { at } = await this.#catchUp();
       const versioned = await viewOf(this.#client).look(this.#checkReadable(what, query));
       this.#addConditions(what, versioned.conditions);
@@ -276,6 +278,7 @@ function createWriteBackend(
   steps: KvStep[],
   client: Backend,
   read: readonly Condition[],
+  call: Call,
 ): Backend {
   const { logger, ended } = client;
   return restrictTo<RemoteBackend>(what, {
@@ -293,7 +296,7 @@ function createWriteBackend(
       return null;
     },
     execute: async (command, options) => {
-      refuseCallOptions(what, options);
+      refuseOwnOptions(what, options, call);
       if (command.op !== 'transaction') {
         steps.push(command);
         return { result: OK, at: PLACEHOLDER_POSITION };
@@ -320,8 +323,11 @@ function restrictTo<T extends object>(what: string, allowed: Partial<T>): T {
   });
 }
 
-function refuseCallOptions(what: string, options: CallOptions | undefined): void {
-  if (options?.signal !== undefined || options?.timeoutMs !== undefined)
+/** A call may repeat the options of its transaction, which have the same effect there. */
+function refuseOwnOptions(what: string, options: Call | undefined, ofTransaction: Call): void {
+  const isOwn = (name: keyof Call): boolean =>
+    options?.[name] !== undefined && options[name] !== ofTransaction[name];
+  if (isOwn('signal') || isOwn('timeoutMs'))
     throw usageError(
       `${what} cannot have its own signal or timeoutMs in a transaction: pass them to transaction()`,
     );

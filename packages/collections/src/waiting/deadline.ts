@@ -1,6 +1,6 @@
 import { type Clock, onAbort, SmaltiError } from '@smalti/core';
 import { abortedError } from '@smalti/core-internal';
-import { type CallOptions, pickCallOptions } from '../calls/call-options.ts';
+import { type Call, pickCallOptions } from '../calls/call-options.ts';
 import { isFinalError } from '../calls/results.ts';
 
 /** Subscribes `wake` to an event, and returns a function that unsubscribes it. */
@@ -99,7 +99,7 @@ export class Notifier {
  */
 export class Deadline {
   readonly #clock: Clock;
-  readonly #options: CallOptions;
+  readonly #options: Call;
   readonly #timeoutMessage: (timeoutMs: number) => string;
   readonly #startedAt: () => number;
 
@@ -107,12 +107,7 @@ export class Deadline {
    * @param message returns the message of the `TIMEOUT` error.
    * @param startedAt returns the time from which the timeout counts, on the continuous clock. Default: now.
    */
-  constructor(
-    clock: Clock,
-    options: CallOptions,
-    message: (timeoutMs: number) => string,
-    startedAt?: () => number,
-  ) {
+  constructor(clock: Clock, options: Call, message: (timeoutMs: number) => string, startedAt?: () => number) {
     const now = continuous(clock).now();
     this.#clock = clock;
     this.#options = options;
@@ -121,7 +116,7 @@ export class Deadline {
   }
 
   /** The options for the next call to the group, with the time that is left. */
-  get call(): CallOptions {
+  get call(): Call {
     const call = pickCallOptions(this.#options);
     return call.timeoutMs === undefined ? call : { ...call, timeoutMs: this.leftMs };
   }

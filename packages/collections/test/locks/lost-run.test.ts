@@ -177,11 +177,19 @@ it('run succeeds after an early release, an abort, and a release that does not r
   }
 });
 
-it('a process that holds a lock cannot ask for it with other permits', async () => {
+it('a process that changes the permits of a lock obeys the smaller number while it has such a holder', async () => {
   const { sim, a } = threeProcesses();
-  const held = await sim.complete(a.collections.lock('x').acquire());
-  const semaphore = a.collections.lock('x', { permits: 2 });
-  await expect(markHandled(semaphore.tryAcquire())).rejects.toThrow('permits is 2, but must be 1');
+  const lockWith = (permits: number) => a.collections.lock('x', { permits });
+  const tryWith = (permits: number) => sim.complete(lockWith(permits).tryAcquire());
+  const held = await sim.complete(lockWith(1).acquire());
+  expect(await tryWith(3)).toBeUndefined();
+  const waiting = lockWith(3).acquire();
   await sim.complete(held.release());
-  expect(await sim.complete(semaphore.tryAcquire())).toBeDefined();
+  await sim.complete(waiting);
+  expect([await tryWith(1), await tryWith(3), await tryWith(3), await tryWith(3)].map(Boolean)).toEqual([
+    false,
+    true,
+    true,
+    false,
+  ]);
 });

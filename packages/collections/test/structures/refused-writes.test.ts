@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Collections, cborCodec, type Schema } from '../../src/index.ts';
 import { collectAll, setUp } from '../support.ts';
 
@@ -106,6 +106,8 @@ describe('increment with a schema', () => {
   });
 });
 
+const Temporal: Untyped = Reflect.get(globalThis, 'Temporal');
+
 describe('a timestamp as a duration', () => {
   const calls: [string, (smalti: Untyped, ms: number) => unknown][] = [
     ['ttlMs', (smalti, ttlMs) => smalti.map('m').set('k', 1, { ttlMs })],
@@ -138,7 +140,18 @@ describe('a timestamp as a duration', () => {
     );
     expect(log).toEqual([]);
     await call(collections, 100 * 365 * 86_400_000);
+    for (const days of [365, 365.25]) await call(setUp().collections, 50 * days * 86_400_000);
   });
+
+  it.each(calls)(
+    'is no concern of a Temporal.Duration as %s, which has the effect of its milliseconds',
+    async (_, call) => {
+      const [temporal, plain] = [setUp(), setUp()];
+      await call(temporal.collections, Temporal.Duration.from({ weeks: 1, hours: 1, microseconds: 2_000 }));
+      await call(plain.collections, 7 * 86_400_000 + 3_600_002);
+      expect(temporal.log).toEqual(plain.log);
+    },
+  );
 
   it('is refused by retry and giveBack, which leave the job running', async () => {
     const queue = setUp().collections.queue('q');
@@ -165,4 +178,79 @@ it.each<[string, (smalti: Untyped) => Promise<unknown>]>([
   const { collections, log } = setUp();
   await expect(call(collections)).rejects.toThrow(message);
   expect(log).toEqual([]);
+});
+
+describe('times and durations', () => {
+  const instant = Temporal.Instant.from('2030-01-01T00:00:00Z');
+  const hour = Temporal.Duration.from({ hours: 1 });
+
+  it.each<(smalti: Untyped, time: unknown, duration: unknown) => unknown>([
+    (smalti, runAt) => smalti.queue('q').put(1, { runAt }),
+    (smalti, startBy) => smalti.queue('q').put(1, { startBy }),
+    (smalti, startAt, everyMs) => smalti.queue('q').schedules.set('s', { everyMs, startAt }, 1),
+    (smalti, _, ms) => smalti.queue('q').put(1, { backoff: { delayMs: ms, maxDelayMs: ms } }),
+    (smalti, _, maxAgeMs) => smalti.map('m').get('k', { consistency: { maxAgeMs } }),
+  ])('may be Temporal values in %s', async (call) => {
+    const plain = setUp();
+    await call(plain.collections, new Date(instant.epochMilliseconds), 3_600_000);
+    for (const time of [instant, instant.toZonedDateTimeISO('Asia/Tokyo')]) {
+      const temporal = setUp();
+      await call(temporal.collections, time, hour);
+      expect(temporal.log).toEqual(plain.log);
+    }
+  });
+
+  it('need no global Temporal', async () => {
+    vi.stubGlobal('Temporal', undefined);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const { collections, log } = setUp();
+    await collections.queue('q').put(1, { runAt: instant, leaseMs: hour });
+    expect(log).toMatchObject([{ at: instant.epochMilliseconds, terms: { leaseMs: 3_600_000 } }]);
+  });
+
+  it.each<[string, (smalti: Untyped) => unknown]>([
+    ['Math.max(0, …), or pass the time as runAt', (smalti) => smalti.queue('q').put(1, { delayMs: -5 })],
+    ['for a time, use runAt', (smalti) => smalti.queue('q').put(1, { delayMs: instant })],
+    ['add it to Temporal.Now.instant()', (smalti) => smalti.queue('q').put(1, { runAt: hour })],
+    [
+      'toZonedDateTime',
+      (smalti) => smalti.queue('q').put(1, { runAt: Temporal.PlainDate.from('2030-01-01') }),
+    ],
+    ['use days', (smalti) => smalti.map('m').set('k', 1, { ttlMs: Temporal.Duration.from({ months: 1 }) })],
+    ['Math.max(1, …)', (smalti) => smalti.map('m').set('k', 1, { ttlMs: -5 })],
+    ['subtract the current time', (smalti) => smalti.map('m').set('k', 1, { ttlMs: new Date() })],
+    ['write a century', (smalti) => smalti.map('m').set('k', 1, { ttlMs: Number.POSITIVE_INFINITY })],
+    ['write a century', (smalti) => smalti.map('m').set('k', 1, { ttlMs: Date.UTC(2030, 0) })],
+    ['write a century', (smalti) => smalti.map('m').get('k', { timeoutMs: Number.POSITIVE_INFINITY })],
+    ['@every 90m', (smalti) => smalti.queue('q').schedules.set('s', '*/90 * * * *', 1)],
+    ['@every 90m', (smalti) => smalti.queue('q').schedules.set('s', '0 */36 * * *', 1)],
+  ])('are refused with the remedy "%s"', async (remedy, call) => {
+    await expect(call(setUp().collections)).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      message: expect.stringContaining(remedy),
+    });
+  });
+});
+
+it('a call in a transaction may repeat the signal and the timeout of the transaction', async () => {
+  const { collections } = setUp();
+  const [map, options] = [
+    collections.map<number>('m'),
+    { signal: new AbortController().signal, timeoutMs: 500 },
+  ];
+  const done = await collections.transaction(async (tx) => {
+    tx.on(map).set('k', (await tx.on(map).get('k', options)) ?? 1, options);
+  }, options);
+  expect([done.applied, await map.get('k')]).toEqual([true, 1]);
+});
+
+it.each<[unknown, (value: Untyped) => unknown]>([
+  [['a'], (list) => list.pop()],
+  [{ a: 1 }, (object) => delete object.a],
+  [new Set(['a']), (set) => set.delete('a')],
+])('an updater may remove the last item of %o, and then delete the value', async (value, removeLast) => {
+  const cell = setUp().collections.cell('c', { codec: cborCodec() });
+  await cell.set(value);
+  await cell.update((old) => void removeLast(old));
+  expect(await cell.get()).toBeUndefined();
 });

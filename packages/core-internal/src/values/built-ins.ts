@@ -65,7 +65,8 @@ function findBuiltInName(prototype: object): string | null {
   if (typeof tag === 'string' && NAMESPACED_TAG.test(tag)) return tag;
   if (typeof type !== 'function' || type.name === 'Object') return null;
   // The errors of WebAssembly have no tag.
-  if (Reflect.get(globalThis, 'WebAssembly')?.[type.name] === type) return `WebAssembly.${type.name}`;
+  if (Reflect.get(Object(Reflect.get(globalThis, 'WebAssembly')), type.name) === type)
+    return `WebAssembly.${type.name}`;
   // The host's globals are not enumerable, unlike those that a script or a library defines.
   if (Object.getOwnPropertyDescriptor(globalThis, type.name)?.enumerable !== false) return null;
   const global: unknown = Reflect.get(globalThis, type.name);

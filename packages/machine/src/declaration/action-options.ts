@@ -1,6 +1,12 @@
 // This file validates the declaration of one action of a service.
 import type { Backoff, RateLimit } from '@smalti/collections';
-import { type JobBackoff, parseBackoff, parseRateLimit } from '@smalti/collections/internal';
+import {
+  type JobBackoff,
+  millisecondsOf,
+  parseBackoff,
+  parseRateLimit,
+  type Rate,
+} from '@smalti/collections/internal';
 import { SmaltiError } from '@smalti/core';
 
 /** An action of a service whose declaration has been validated. */
@@ -9,7 +15,7 @@ export interface Action {
   readonly maxAttempts: number;
   readonly timeoutMs: number;
   readonly concurrency: number;
-  readonly rateLimit: RateLimit | null;
+  readonly rateLimit: Rate | null;
   /** Null selects the default delays. */
   readonly backoff: JobBackoff | null;
   readonly onFailure: string | null;
@@ -39,7 +45,8 @@ export function parseAction(
   options: Record<string, unknown>,
   commands: ReadonlyMap<string, { readonly internal: boolean }>,
 ): Action {
-  const { run, maxAttempts = 10, timeoutMs = 30_000, concurrency = 16 } = options as Partial<Action>;
+  const { run, maxAttempts = 10, timeoutMs: timeout = 30_000, concurrency = 16 } = options as Partial<Action>;
+  const timeoutMs = millisecondsOf(timeout);
   const { rateLimit = false, backoff = null, onFailure = null } = options;
   if (typeof run !== 'function' || /Generator/.test(run.constructor.name))
     throw invalid(`${path} or its run property must be a function, and not a generator`);

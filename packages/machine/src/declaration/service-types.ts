@@ -1,6 +1,6 @@
 // This file declares the types with which a user writes and calls a service: its declaration, the contexts of
 // its handlers, and its scheduled tasks.
-import type { Backoff, Interval, RateLimit } from '@smalti/collections';
+import type { Backoff, Duration, Interval, RateLimit } from '@smalti/collections';
 import type {
   CallFunction,
   Checked,
@@ -69,12 +69,13 @@ export interface ServiceContext extends QueryContext, CommandContext {
    *
    * @param key at most 1,024 bytes.
    * @param delayMs a negative delay counts as 0.
-   * @throws RangeError if the delay is a timestamp, which is any value from 1e12 up to 3e12 ms.
-   * @throws TypeError if the name is not declared, the delay is not a number, the input is not plain data, or
+   * @throws RangeError if the delay is a timestamp, which is any number from 1e12 up to 3e12 besides whole
+   * years.
+   * @throws TypeError if the name is not declared, the delay is no duration, the input is not plain data, or
    *   the command's schema refuses the input. The schema runs again when the task is due.
    * @throws SmaltiError `BAD_OPTION` if the key is too long, or is not a string.
    */
-  schedule(key: string, delayMs: number, name: string, input?: unknown): void;
+  schedule(key: string, delayMs: Duration, name: string, input?: unknown): void;
   /**
    * Removes a pending or failed task, and returns true if it existed. An attempt of an action that has
    * started keeps running.
@@ -137,7 +138,7 @@ export interface ServiceActionContext<
    * @throws TypeError if the delay is not a number.
    * @throws RangeError if the delay is NaN, infinite or a timestamp.
    */
-  giveBack(delayMs: number): void;
+  giveBack(delayMs: Duration): void;
 }
 
 /** Declares when a command or an action repeats, in {@link ServiceDeclaration.repeat}. */
@@ -157,7 +158,7 @@ export interface Repetition {
    * An occurrence counts as missed once it is this many milliseconds late. The minimum is 1,000. Default:
    * 60,000.
    */
-  readonly graceMs?: number;
+  readonly graceMs?: Duration;
 }
 
 type ActionHandler<Context> = (input: never, context: Context) => unknown;
@@ -184,7 +185,7 @@ interface ActionOptions<Context, CommandNames> {
    * The time limit of one attempt, in milliseconds. If a leader change interrupts an attempt, the next one
    * starts 5 seconds after the interrupted attempt would have timed out. Default: 30,000.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: Duration;
   /**
    * The leader runs at most this many attempts at a time, up to 10,000. An attempt that ignores its `signal`
    * stops counting when it times out, or when its node stops leading. Default: 16.
@@ -201,7 +202,7 @@ interface ActionOptions<Context, CommandNames> {
    * The delay before a failed attempt is retried: a fixed number of milliseconds, or an exponential backoff.
    * By default, it starts at a second, and doubles with each failure up to five minutes.
    */
-  readonly backoff?: number | Backoff;
+  readonly backoff?: Duration | Backoff;
   /**
    * The name of an internal command that receives a {@link TaskFailure} when a task has failed for good:
    * after its last attempt, or after an `UnrecoverableError`. The command takes effect exactly once for each

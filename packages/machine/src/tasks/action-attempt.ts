@@ -1,5 +1,5 @@
 // This file runs one attempt of an action, within its time limits.
-import { isUnrecoverableError } from '@smalti/collections/internal';
+import { type Duration, isUnrecoverableError, millisecondsOf } from '@smalti/collections/internal';
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { runDetached, ServiceReason, type TaskRunnerHost, wasTerminated } from '@smalti/core-internal';
 import { type Failure, toFailure } from '../calls/failures.ts';
@@ -69,7 +69,7 @@ export async function runAttempt(
   });
   let giveBackMs: number | null = null;
   let hasEnded = false;
-  const giveBack = (delayMs: number): void => {
+  const giveBack = (delayMs: Duration): void => {
     // A late call may come from a callback, in which an exception would end the process.
     if (hasEnded || signal.aborted) {
       const text = `the action ${name} has called giveBack after its attempt had ended, which has no effect: call it before the action returns or its signal aborts`;
@@ -77,7 +77,7 @@ export async function runAttempt(
       return;
     }
     endOfDelay(`give back a task of ${name}`, leadership.time(), delayMs);
-    giveBackMs = Math.max(MIN_GIVE_BACK_MS, delayMs);
+    giveBackMs = Math.max(MIN_GIVE_BACK_MS, millisecondsOf(delayMs) as number);
   };
   let timer: Timer;
   let unlisten: () => void;

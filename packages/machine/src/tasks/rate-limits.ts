@@ -4,7 +4,7 @@
 // An attempt starts only after its claim has committed, which can take any time. So a slot records a
 // *deadline*, after which its attempt may not start. The node that has started an attempt knows the real
 // time, and any other leader assumes the deadline.
-import type { RateLimit } from '@smalti/collections';
+import type { Rate } from '@smalti/collections/internal';
 import type { Clock } from '@smalti/core';
 import type { TaskRunnerHost } from '@smalti/core-internal';
 import { type HandlerScope, MapWriter } from '../maps/machine-map.ts';
@@ -28,11 +28,11 @@ export interface Slot {
 /** Keeps the starts of one action within its rate. A replica has one for each such action, for all terms. */
 export class RateLimiter {
   readonly #prefix: string;
-  readonly #rate: RateLimit;
+  readonly #rate: Rate;
   /** The group times at which this node has started the attempts of its recent slots, by their numbers. */
   readonly #startTimes = new Map<number, number>();
 
-  constructor(action: string, rate: RateLimit) {
+  constructor(action: string, rate: Rate) {
     this.#prefix = `${action}\0`;
     this.#rate = rate;
   }
@@ -146,7 +146,7 @@ export class RatePacer {
 
 /** Returns a limiter for each action that has a rate. */
 export function createRateLimiters(
-  actions: ReadonlyMap<string, { readonly rateLimit: RateLimit | null }>,
+  actions: ReadonlyMap<string, { readonly rateLimit: Rate | null }>,
 ): ReadonlyMap<string, RateLimiter> {
   const limiters = new Map<string, RateLimiter>();
   for (const [name, { rateLimit }] of actions)

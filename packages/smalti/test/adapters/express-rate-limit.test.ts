@@ -39,6 +39,13 @@ describe.each(sides)('the store of express-rate-limit on a %s', (_side, smalti, 
     expect(await (await start(smalti, randomUUID())).statuses(1)).toEqual([200]);
   });
 
+  it('counts in a window of decades', async () => {
+    const store = new SmaltiRateLimitStore(smalti, { name: randomUUID() });
+    store.init({ windowMs: 50.5 * 365 * 24 * 60 * MINUTE });
+    await store.increment('ada');
+    expect((await store.increment('ada')).totalHits).toBe(2);
+  });
+
   it('provides the values of the headers', async () => {
     const { request } = await start(smalti, randomUUID(), { limit: 2 });
     const [first, , denied] = [await request(), await request(), await request()];

@@ -45,6 +45,14 @@ describe.each([
       return { namespace, cache: open(smalti, namespace), ttl };
     }
 
+    it('keeps keys apart that were cut inside a character, and takes a TTL of decades', async () => {
+      const { cache } = fresh();
+      const keys = ['\ud83d', '\ud83e', '\ufffd'];
+      for (const key of keys) expect(await cache.set(key, key, 50.5 * 365 * 24 * 60 * MINUTE)).toBe(true);
+      expect(await cache.delete('\ud83e')).toBe(true);
+      expect(await cache.getMany(keys)).toEqual(['\ud83d', undefined, '\ufffd']);
+    });
+
     it('shares values between processes', async () => {
       const { cache, namespace } = fresh();
       const values = [{ bytes: Buffer.from([0, 255]) }, 'ünïcode \ud800', '', 0, false, null];

@@ -1,3 +1,4 @@
+/// <reference lib="esnext.temporal" />
 import { randomUUID } from 'node:crypto';
 import { promisify } from 'node:util';
 import fastifyCookie from '@fastify/cookie';
@@ -27,6 +28,7 @@ declare module 'fastify' {
 }
 
 const { sides, ttlMinutes } = await openMemberAndClient();
+const DECADES_MS = 50.5 * 365 * 24 * 60 * MINUTE;
 const secret = 'a secret of at least thirty-two characters';
 
 interface Setup {
@@ -116,7 +118,7 @@ describe.each([
 ] as const)('the store of %s', (_framework, start) => {
   describe.each(sides)('on a %s', (_side, smalti, otherSide) => {
     /** Starts two replicas of the application, and logs in at the first replica. */
-    async function logIn({ maxAge, ttlMs }: { maxAge?: number; ttlMs?: number } = {}) {
+    async function logIn({ maxAge, ttlMs }: { maxAge?: number } & SessionStoreOptions = {}) {
       const [name, gate] = [randomUUID(), new Gate()];
       const setup = { options: { name, ...(ttlMs && { ttlMs }) }, gate, ...(maxAge && { maxAge }) };
       const [first, second] = [
@@ -140,6 +142,21 @@ describe.each([
         ttl: () => ttlMinutes(id),
       };
     }
+
+    it.each([{ maxAge: DECADES_MS }, { ttlMs: DECADES_MS }])(
+      'saves and renews a session of %o',
+      async (life) => {
+        const { here, there, ttl } = await logIn(life);
+        await there('user=grace');
+        expect(await here()).toBe('grace');
+        expect(ttl()).toBeGreaterThanOrEqual(DECADES_MS / MINUTE);
+      },
+    );
+
+    it('takes Temporal durations as options', async () => {
+      const ttlMs = Temporal.Duration.from({ hours: 2 });
+      expect((await logIn({ ttlMs })).ttl()).toBe(120);
+    });
 
     it('shares a session between replicas until it is destroyed', async () => {
       const { here, there, map } = await logIn();

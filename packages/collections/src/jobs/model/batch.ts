@@ -16,6 +16,7 @@ import {
   pickCallOptions,
   type ReadOptions,
 } from '../../calls/call-options.ts';
+import type { Duration } from '../../calls/durations.ts';
 import { badOption, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, parseJson } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
@@ -39,7 +40,7 @@ export interface BatchOpenOptions extends CallOptions {
    * How long the run is kept while no job has been put with it as `after`. The milliseconds count from the
    * run's last put, or from the end of its last job. Default: a week.
    */
-  readonly keepMs?: number;
+  readonly keepMs?: Duration;
 }
 
 /** The progress of one run of a batch. */

@@ -1,5 +1,7 @@
 /* Warnings about options that are valid, but do not do what their author probably expects. */
+
 import { effectiveTerms, type JobBackoff, type JobTerms, NO_TERMS } from '@smalti/keyspace/internal/wire';
+import { isTemporalDuration } from '../../calls/durations.ts';
 import { type WarningSubject, warnOnce } from '../../calls/warnings.ts';
 import type { JobOptions } from './job-options.ts';
 
@@ -14,7 +16,8 @@ export function warnOfCappedBackoff(
   stored: JobBackoff | null,
   terms: JobTerms,
 ): void {
-  if (stored === null || typeof given !== 'object' || given.maxDelayMs != null) return;
+  if (stored === null || typeof given !== 'object' || isTemporalDuration(given) || given.maxDelayMs != null)
+    return;
   const { attempts } = effectiveTerms(terms, NO_TERMS);
   if (stored.delayMs * 2 ** (attempts - 2) > stored.maxDelayMs)
     warnOnce(

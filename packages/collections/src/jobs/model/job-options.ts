@@ -8,7 +8,15 @@ import {
   NO_TERMS,
 } from '@smalti/keyspace/internal/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
-import { badOption, readOptions, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import { type Duration, isTemporalDuration, type Time } from '../../calls/durations.ts';
+import {
+  badOption,
+  readOptions,
+  toDuration,
+  toNumber,
+  wholeMs,
+  wholeNumber,
+} from '../../calls/option-checks.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { VALUE_OPTIONS, type ValueOptions } from '../../keys/values.ts';
 import type { Batch } from './batch.ts';
@@ -20,13 +28,13 @@ export interface Backoff {
    * The delay after the first failure, in milliseconds. It doubles with each further failure, up to
    * `maxDelayMs`.
    */
-  readonly delayMs: number;
+  readonly delayMs: Duration;
   /**
    * The longest delay, in milliseconds. With `Infinity`, the delay never stops doubling. Default: five
    * minutes or `delayMs`, whichever is longer. A warning is logged if the default stops the doubling before
    * the last attempt.
    */
-  readonly maxDelayMs?: number;
+  readonly maxDelayMs?: Duration;
   /** Each delay is shortened by a random amount of up to this fraction, from 0 to 1. Default 0. */
   readonly jitter?: number;
 }
@@ -41,7 +49,7 @@ export interface JobOptions {
    * that time, another worker can take the job. `work` extends the lease for as long as the handler runs. If
    * both the producer and the worker set this option, the longer lease applies. Default 30,000.
    */
-  readonly leaseMs?: number;
+  readonly leaseMs?: Duration;
   /**
    * A job moves to the dead-letter queue when it has failed this often. Lost leases and shutdowns do not
    * count. Default 5.
@@ -56,7 +64,7 @@ export interface JobOptions {
    * The delay before a failed job is retried: a fixed number of milliseconds, or an exponential backoff.
    * Default: the worker's `retryMs`.
    */
-  readonly backoff?: number | Backoff;
+  readonly backoff?: Duration | Backoff;
   /**
    * An attempt in `work` may take this many milliseconds. Then `job.signal` aborts. The attempt fails when
    * the handler returns, or after another `leaseMs` if the handler is still running. Default: no limit. For a
@@ -65,7 +73,7 @@ export interface JobOptions {
    * Smalti cannot stop a handler that ignores its signal or blocks the event loop. Its attempt fails too, and
    * {@link WorkOptions.onTimeLimit} decides whether the handler still counts against `concurrency`.
    */
-  readonly timeLimitMs?: number;
+  readonly timeLimitMs?: Duration;
 }
 
 /** The options that only a producer sets, on its queue or on `put`. */
@@ -82,7 +90,7 @@ export interface ProducerOptions {
    * A queue retains at most 100,000 results and 64 MiB. Beyond either limit, the results that would expire
    * soonest are dropped.
    */
-  readonly keepResultMs?: number;
+  readonly keepResultMs?: Duration;
 }
 
 const MIN_LEASE_MS = 100;
@@ -151,18 +159,18 @@ export type JobKey<V> = Name | ((value: V) => Name);
 /** The options of `put` and `putAll`. */
 export interface PutOptions<V = unknown> extends CallOptions, JobOptions, ProducerOptions {
   /** The jobs can be taken after this many milliseconds. Default 0. */
-  readonly delayMs?: number;
+  readonly delayMs?: Duration;
   /**
    * The jobs can be taken from this date on: a `Date`, milliseconds since 1970, or an ISO text with a time
    * zone. A past date means now.
    */
-  readonly runAt?: Date | number | string;
+  readonly runAt?: Time;
   /**
    * The job is due this many milliseconds after the last put with its `dedupKey`. The job has the value and
    * options of that last put, and keeps its original id. The key is held as with `dedupUntil: 'started'`, so
    * a put while the job is running adds one more job.
    */
-  readonly debounceMs?: number;
+  readonly debounceMs?: Duration;
   /**
    * Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency`
    * allows more at a time.
@@ -197,7 +205,7 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
         /**
          * The key is held for this many milliseconds, rounded up to a second, whatever happens to the job.
          */
-        readonly afterMs: number;
+        readonly afterMs: Duration;
       };
   /**
    * Makes the jobs members of a batch. A handle from `batch.open()` or `job.batch` selects one run of the
@@ -238,13 +246,13 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * The deadline also applies while the job waits for a batch, or its queue is paused. The group notices a
    * missed deadline within 250 ms, and moves up to 1,000 jobs to the dead-letter queue in each log entry.
    */
-  readonly startWithinMs?: number;
+  readonly startWithinMs?: Duration;
   /**
    * Sets a deadline like {@link startWithinMs}, but as a date in one of the forms of `runAt`. If the date
    * has already passed, the job moves to the dead-letter queue, and a warning is logged. Default: no
    * deadline.
    */
-  readonly startBy?: Date | number | string;
+  readonly startBy?: Time;
 }
 
 export const PUT_OPTIONS: OptionNames<PutOptions> = {
@@ -310,8 +318,8 @@ function parsePriority(where: string, option: string, value: number): number {
 }
 
 /** @throws SmaltiError `BAD_OPTION` */
-export function parseBackoff(where: string, backoff: number | Backoff): JobBackoff {
-  if (typeof backoff !== 'object') {
+export function parseBackoff(where: string, backoff: Duration | Backoff): JobBackoff {
+  if (typeof backoff !== 'object' || isTemporalDuration(backoff)) {
     const delayMs = parseMs(where, 'backoff', backoff, 0);
     return { delayMs, maxDelayMs: delayMs, jitterPercent: 0 };
   }
@@ -322,7 +330,7 @@ export function parseBackoff(where: string, backoff: number | Backoff): JobBacko
   return {
     delayMs,
     maxDelayMs:
-      Number(maxDelayMs) === Number.POSITIVE_INFINITY
+      toDuration(where, 'backoff.maxDelayMs', maxDelayMs) === Number.POSITIVE_INFINITY
         ? Math.max(delayMs, UNLIMITED_DELAY_MS)
         : parseMs(where, 'backoff.maxDelayMs', maxDelayMs, delayMs),
     jitterPercent: Math.round(100 * jitter),
@@ -334,5 +342,5 @@ export function parseBackoff(where: string, backoff: number | Backoff): JobBacko
  * @throws SmaltiError `BAD_OPTION`
  */
 export function parseMs(where: string, option: string, value: unknown, min: number): number {
-  return wholeNumber(where, option, Math.ceil(toDuration(where, option, value)), min);
+  return wholeMs(where, option, toDuration(where, option, value), min);
 }

@@ -1,4 +1,4 @@
-import { parseIsoTime } from '@smalti/core-internal';
+import { parseIsoTime, tagOf } from '@smalti/core-internal';
 import {
   formatJobId,
   type JobExtras,
@@ -9,6 +9,7 @@ import {
   MAX_LINKED_JOBS_PER_PUT,
   withValueOrigin,
 } from '@smalti/keyspace/internal/wire';
+import { dateOfTemporal, isTemporalDuration, type Time } from '../../calls/durations.ts';
 import { badOption, readOptions } from '../../calls/option-checks.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';
@@ -147,7 +148,14 @@ export function preparePut<V>(
   });
 }
 
-export function parseRunAt(where: string, given: Date | number | string, option = 'runAt'): number {
+export function parseRunAt(where: string, time: Time, option = 'runAt'): number {
+  const given = dateOfTemporal(time);
+  if (tagOf(given).startsWith('Temporal.')) {
+    const advice = isTemporalDuration(given)
+      ? 'add it to Temporal.Now.instant()'
+      : 'call toZonedDateTime(timeZone)';
+    throw badOption(where, option, given, `an exact time, such as a Date or a Temporal.Instant: ${advice}`);
+  }
   const isoTime = typeof given === 'string' ? parseIsoTime(given.trim()) : null;
   const ms = isoTime ?? Number(given);
   const isDate = isoTime !== null || (typeof given === 'object' && !Array.isArray(given));

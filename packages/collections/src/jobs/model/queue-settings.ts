@@ -1,6 +1,7 @@
 import type { OptionNames } from '@smalti/core-internal';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/internal/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
+import { type Duration, isTemporalDuration } from '../../calls/durations.ts';
 import { badOption, readOptions, toBoolean, toDuration, toNumber } from '../../calls/option-checks.ts';
 import { type Changed, integerOf, isFinalError, subjectGuard } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
@@ -64,7 +65,7 @@ export interface QueueLimitStats {
 /** How long dead jobs are retained, and how many. A limit that is left out does not apply. */
 export interface DeadJobRetention {
   /** A job is deleted when it has been dead for this many milliseconds. */
-  readonly maxAgeMs?: number;
+  readonly maxAgeMs?: Duration;
   /** The queue retains at most this many dead jobs. */
   readonly maxJobs?: number;
 }
@@ -83,7 +84,7 @@ export interface PauseOptions extends CallOptions {
    * The queue resumes by itself after this many milliseconds, unless another call of `pause` has paused it
    * for longer. Default: it stays paused until `resume`.
    */
-  readonly forMs?: number;
+  readonly forMs?: Duration;
 }
 
 /** The argument of `configure`. */
@@ -168,7 +169,7 @@ function parseRetention(at: StoredKey, given: DeadJobRetention | false): SetLimi
       '{ maxAgeMs }, { maxJobs } or both, or false to retain all dead jobs',
     );
   const isLimit = (value: unknown): boolean =>
-    value !== undefined && Number(value) !== Number.POSITIVE_INFINITY;
+    value !== undefined && (isTemporalDuration(value) || Number(value) !== Number.POSITIVE_INFINITY);
   return [
     isLimit(maxAgeMs) ? parseMs(at.where, 'keepDead.maxAgeMs', maxAgeMs, 1) : 0,
     isLimit(maxJobs) ? parseCount(at, 'keepDead.maxJobs', maxJobs, 0) : null,

@@ -3,6 +3,7 @@ import { formatJobId, type JobView } from '@smalti/keyspace/internal/wire';
 import { viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
+import type { Checked } from '../../calls/option-checks.ts';
 import { isFinalError } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
@@ -58,7 +59,7 @@ export class ResultWaiters {
     this.#onEmpty = emptied;
   }
 
-  async wait(id: string, options: ResultOptions): Promise<unknown> {
+  async wait(id: string, options: Checked<ResultOptions>): Promise<unknown> {
     const job = `${this.#storedKey.where}: job ${formatJobId(id)}`;
     const deadline = new Deadline(
       this.#storedKey.client.clock,

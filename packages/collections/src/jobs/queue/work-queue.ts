@@ -3,6 +3,7 @@ import { JOB_STATES } from '@smalti/keyspace/internal/wire';
 import type { Backend } from '../../backend/state-view.ts';
 import {
   CALL_OPTIONS,
+  type Call,
   type CallOptions,
   pickCallOptions,
   type ReadOptions,
@@ -226,7 +227,7 @@ export class WorkQueue<V, R = unknown> {
     }
   }
 
-  async #takeLease(call: CallOptions): Promise<JobLease | undefined> {
+  async #takeLease(call: Call): Promise<JobLease | undefined> {
     const { drained } = this.#workers.shutdown;
     try {
       const [lease] = await withSignal([call.signal, drained], (signal) =>

@@ -1,5 +1,6 @@
 import type { Occurrence } from '@smalti/keyspace/internal/wire';
-import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import { dateOfTemporal, type Time } from '../../calls/durations.ts';
+import { badOption, readOptions, toDuration, wholeNumber } from '../../calls/option-checks.ts';
 import { parseRunAt } from '../model/put.ts';
 import type { Occurrences } from './calendar.ts';
 import type { Interval } from './schedule-types.ts';
@@ -40,7 +41,7 @@ export function parseInterval(where: string, given: string | Interval): Interval
   const everyMs = wholeNumber(
     where,
     'everyMs',
-    Math.ceil(toNumber(where, 'everyMs', read.everyMs)),
+    Math.ceil(toDuration(where, 'everyMs', read.everyMs)),
     MIN_EVERY_MS,
   );
   if (everyMs > MAX_EVERY_MS) throw badOption(where, 'everyMs', everyMs, 'at most 3,650 days');
@@ -48,9 +49,9 @@ export function parseInterval(where: string, given: string | Interval): Interval
 }
 
 /** Unlike `runAt`, a start may well be in 1970, to align the occurrences. */
-function parseStart(where: string, given: Date | number | string, option: string): number {
+function parseStart(where: string, given: Time, option: string): number {
   const startAt = given === 0 ? 0 : parseRunAt(where, given, option);
-  const date = new Date(given);
+  const date = new Date(dateOfTemporal(given) as Date | number | string);
   if (date.getTime() < 0) throw badOption(where, option, date.toJSON(), 'in 1970 or later');
   return startAt;
 }

@@ -1,4 +1,5 @@
 import type { CallOptions } from '../../calls/call-options.ts';
+import type { Duration, Time } from '../../calls/durations.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import type { JobOptions, ProducerOptions } from '../model/job-options.ts';
 import type { WorkOptions } from '../worker/worker.ts';
@@ -13,7 +14,7 @@ import type { WorkOptions } from '../worker/worker.ts';
  */
 export interface Interval {
   /** The milliseconds between two occurrences, from one second to 3,650 days. */
-  readonly everyMs: number;
+  readonly everyMs: Duration;
   /**
    * The first occurrence: a `Date`, milliseconds since 1970, or an ISO text with a time zone. To align the
    * interval with a time early in 1970, pass a `Date` instead of a small number. Occurrences before the
@@ -26,7 +27,7 @@ export interface Interval {
    * without `startAt`, even if `everyMs` changes. Deleting the schedule, or changing it to a cron expression,
    * forgets the start.
    */
-  readonly startAt?: Date | number | string | undefined;
+  readonly startAt?: Time | undefined;
 }
 
 /** The options that decide which occurrences of a schedule get a job. */
@@ -44,7 +45,7 @@ export interface TimingOptions {
    * stored schedule enqueues nothing while the group has no leader. Afterwards, each occurrence of the last
    * `graceMs` gets its own job.
    */
-  readonly graceMs?: number;
+  readonly graceMs?: Duration;
   /**
    * How missed occurrences are handled: `once` runs a single job for all of them, and `skip` runs none.
    * Default `once`. A warning reports the occurrences that get no job of their own. A job that was enqueued
@@ -72,6 +73,8 @@ export interface TimingOptions {
 
 /** A declaration of a schedule. */
 export interface Spec extends Required<TimingOptions> {
+  /** An occurrence counts as missed once it is this many milliseconds late. */
+  readonly graceMs: number;
   /**
    * The cron expression, or an interval as a text such as `@every 90m`, which is accepted as an expression
    * too.

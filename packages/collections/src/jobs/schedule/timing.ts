@@ -1,6 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import type { OptionNames } from '@smalti/core-internal';
 import { OVERLAPS } from '@smalti/keyspace/internal/wire';
+import { millisecondsOf } from '../../calls/durations.ts';
 import { badOption, toDuration, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { parseStoredJson } from '../model/job-info.ts';
@@ -62,7 +63,7 @@ function buildTiming(where: string, given: string | Interval, options: TimingOpt
   const expression = interval === null ? (given as string) : formatInterval(interval);
   if (missed !== 'once' && missed !== 'skip') throw badOption(where, 'missed', missed, "'once' or 'skip'");
   if (!OVERLAPS.includes(overlap)) throw badOption(where, 'overlap', overlap, "'queue', 'skip' or 'latest'");
-  const givenGraceMs = toNumber(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS);
+  const givenGraceMs = toNumber(where, 'graceMs', millisecondsOf(options.graceMs ?? DEFAULT_GRACE_MS));
   const graceMs = wholeNumber(where, 'graceMs', Math.ceil(givenGraceMs), MIN_GRACE_MS);
   const spec = { expression, timeZone, missed, graceMs, overlap };
   // The text is compared with the stored one, which has no `overlap` if that is the default.
@@ -99,7 +100,10 @@ function createCalendar(where: string, { expression, timeZone }: Spec): Calendar
   } catch (cause) {
     const { message } = cause as Error;
     const what = /time zone/i.test(message) ? `time zone "${timeZone}"` : `expression "${expression}"`;
-    const text = `${where}: invalid ${what}: ${message}`;
+    const advice = message.includes('steps cannot be greater')
+      ? "; a step cannot exceed its field, so write an interval, such as '@every 90m' or { everyMs }"
+      : '';
+    const text = `${where}: invalid ${what}: ${message}${advice}`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', cause });
   }
 }

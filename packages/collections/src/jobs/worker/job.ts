@@ -9,6 +9,7 @@ import {
 } from '@smalti/keyspace/internal/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { CALL_OPTIONS, type CallOptions, pickCallOptions } from '../../calls/call-options.ts';
+import type { Duration } from '../../calls/durations.ts';
 import { toDuration } from '../../calls/option-checks.ts';
 import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
@@ -255,7 +256,7 @@ export class Job<V> {
    *
    * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
    */
-  async retry(delayMs?: number, options: RetryOptions = {}): Promise<void> {
+  async retry(delayMs?: Duration, options: RetryOptions = {}): Promise<void> {
     const { at } = this.#lease;
     const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
     const delay = delayMs == null ? retryDelayMs(this.#lease, 0, null) : this.#parseDelay(delayMs);
@@ -285,7 +286,7 @@ export class Job<V> {
    * The call first [waits for running steps](docs/reference/jobs.md#ending-an-attempt-while-steps-run), for
    * up to `leaseMs`.
    */
-  async giveBack(delayMs?: number): Promise<void> {
+  async giveBack(delayMs?: Duration): Promise<void> {
     // A program may use this method as a listener, which receives an error or an event.
     const given: unknown = delayMs;
     const delay = given instanceof Error || 'target' in Object(given) ? 0 : this.#parseDelay(delayMs);
@@ -314,7 +315,7 @@ export class Job<V> {
     return reference === null ? undefined : new Batch(this.#lease.at.client, reference);
   }
 
-  #parseDelay(delayMs: number | undefined): number {
+  #parseDelay(delayMs: Duration | undefined): number {
     const { at } = this.#lease;
     return at.whole('delayMs', Math.ceil(Math.max(0, toDuration(at.where, 'delayMs', delayMs ?? 0))), 0);
   }

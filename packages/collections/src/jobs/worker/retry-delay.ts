@@ -1,13 +1,13 @@
 import { backoffMs, type Random } from '@smalti/core';
 import type { JobBackoff } from '@smalti/keyspace/internal/wire';
-import { isTimestamp } from '../../calls/durations.ts';
+import { type Duration, isTimestamp, millisecondsOf } from '../../calls/durations.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { toFailure } from '../model/job-error.ts';
 import { DEFAULT_BACKOFF } from '../model/job-options.ts';
 import type { JobLease } from './job-lease.ts';
 
 /** The option `retryMs` of a worker. */
-export type RetryMs = number | ((attempt: number) => number);
+export type RetryMs = number | ((attempt: number) => Duration);
 
 /** A longer delay from `retryMs`, such as Infinity, is capped at this value, a century. */
 const MAX_DELAY_MS = 100 * 365 * 86_400_000;
@@ -27,7 +27,8 @@ export function retryDelayMs(
   const defaultMs = jobBackoffMs(at.client.random, DEFAULT_BACKOFF, job.attempt - 1);
   let problem: string;
   try {
-    const ms: unknown = typeof retryMs === 'function' ? retryMs(job.attempt) : (retryMs ?? defaultMs);
+    const ms: unknown =
+      typeof retryMs === 'function' ? millisecondsOf(retryMs(job.attempt)) : (retryMs ?? defaultMs);
     const isNumeric = typeof ms === 'number' || (typeof ms === 'string' && /\S/.test(ms));
     if (isNumeric && Number(ms) < 0) warnOfIneffective(at, 'negativeRetry');
     if (isNumeric && !Number.isNaN(Number(ms)) && !isTimestamp(Number(ms)))

@@ -12,7 +12,7 @@ import {
 import { queueObservation, viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
 import { MAX_SLEEP_MS } from '../../backend/worker-line.ts';
-import type { CallOptions } from '../../calls/call-options.ts';
+import type { Call } from '../../calls/call-options.ts';
 import { integerOf, isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
@@ -134,11 +134,7 @@ export class Taker {
    * isolation. A worker gets no suspects from this call, and no jobs at all once `interrupt` holds. Other
    * callers get suspects like any other job.
    */
-  async take(
-    count: () => number,
-    options: CallOptions,
-    interrupt: Interrupt | null,
-  ): Promise<readonly JobLease[]> {
+  async take(count: () => number, options: Call, interrupt: Interrupt | null): Promise<readonly JobLease[]> {
     const deadline = this.#createDeadline(options);
     const checkSubject = subjectGuard(this.at.client);
     const request = (): Promise<readonly JobLease[]> =>
@@ -181,7 +177,7 @@ export class Taker {
     return (await this.#requestJobs(1, true, signal, this.#createDeadline({ signal })))[0];
   }
 
-  #createDeadline(options: CallOptions): Deadline {
+  #createDeadline(options: Call): Deadline {
     return new Deadline(this.at.client.clock, options, () => `${this.at.where} has no job`);
   }
 

@@ -1,7 +1,8 @@
 import { SmaltiError } from '@smalti/core';
 import { captureContext, type OptionNames } from '@smalti/core-internal';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/internal/wire';
-import { badOption, checkFunction, wholeNumber } from '../../calls/option-checks.ts';
+import type { Duration } from '../../calls/durations.ts';
+import { badOption, type Checked, checkFunction, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinalError, subjectGuard } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import { whenResolved } from '../../calls/when-resolved.ts';
@@ -45,7 +46,7 @@ export interface WorkOptions extends QueueLimits {
    * Default: one second, doubling with each attempt up to five minutes. The `backoff` that a producer has set
    * overrides it. If the function returns a negative number, the job is retried at once.
    */
-  readonly retryMs?: number | ((attempt: number) => number);
+  readonly retryMs?: Duration | ((attempt: number) => Duration);
   /**
    * The policy for a handler that ignores `job.signal` after its time limit. With `wait`, the default, the
    * handler counts against `concurrency` until it ends. With `abandon`, the handler stops counting once its
@@ -121,7 +122,7 @@ export class Worker<V> {
   readonly #handler: Work<V>;
   readonly #check: JobCheck<V>;
   readonly #slots: Slots;
-  readonly #retryMs: WorkOptions['retryMs'];
+  readonly #retryMs: Checked<WorkOptions>['retryMs'];
   readonly #abandonsHandlers: boolean;
   readonly #defaults: JobExtras;
   readonly #tracing: JobTracing | null;
@@ -141,7 +142,7 @@ export class Worker<V> {
     values: Values<V>,
     process: ProcessWorkers,
     handler: Work<V>,
-    options: WorkOptions & {
+    options: Checked<WorkOptions> & {
       readonly signal: AbortSignal;
       readonly defaults: JobExtras;
       readonly tracing: JobTracing | null;
