@@ -89,7 +89,7 @@ export const BUGS: readonly Bug[] = [
     },
     'packs-not-probed': {
       what: 'An upload relies on a pack that the store lists, but refuses to send',
-      seed: 5,
+      seed: 6,
       marks: { 'packs-are-readable': 'true' },
       symptom: /a pack is refused/,
     },
