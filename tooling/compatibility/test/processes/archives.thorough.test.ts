@@ -30,6 +30,9 @@ import { readSampleFacts, unpackSamples } from '../../src/sample-facts.ts';
 import { run } from '../../src/surface/run.ts';
 import { resetClocks, setClocksAfter } from '../clocks.ts';
 
+/** An upload yields to requests, so frequent polls would delay it on a busy machine. */
+const STATUS_POLL_MS = 500;
+
 afterEach(resetClocks);
 
 /** Expects today's command to list or select what a release's command did. It may add fields. */
@@ -139,6 +142,7 @@ async function continueBackups(node: ClusterNode, archive: string): Promise<numb
       return archived > index;
     },
     WAIT_TIMEOUT_MS,
+    STATUS_POLL_MS,
   );
   await node.stop();
   return archived;
