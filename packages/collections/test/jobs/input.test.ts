@@ -91,7 +91,7 @@ describe('the input of a queue', () => {
       'dedupUntil: unknown option extend',
       (smalti) => smalti.queue('q').put(1, { dedupKey: 'k', dedupUntil: { afterMs: 1, extend: true } }),
     ],
-    ['false to remove the limit', (smalti) => smalti.queue('q').configure({ rateLimit: null })],
+    ['false to remove the limit', (smalti) => smalti.queue('q').configure({ keepDead: null })],
   ])('is refused with "%s"', async (message, call) => {
     const { collections, log } = setUp();
     await expect(call(collections)).rejects.toThrow(message);
@@ -181,4 +181,12 @@ describe('a deadline that passes before its job is due', () => {
     );
     for (const process of [a, b, c]) expect(warningsOf(process)).toMatch(warning);
   });
+});
+
+it('configure restores the rate limit that stats has returned, also if there was none', async () => {
+  const queue = setUp().collections.queue('q');
+  const { rateLimit } = await queue.stats();
+  await queue.configure({ rateLimit: { limit: 1, windowMs: 1_000 } });
+  await queue.configure({ rateLimit });
+  expect((await queue.stats()).rateLimit).toBeNull();
 });

@@ -88,7 +88,9 @@ export interface PauseOptions extends CallOptions {
 }
 
 /** The argument of `configure`. */
-export interface QueueSettings extends QueueLimits {
+export interface QueueSettings extends Omit<QueueLimits, 'rateLimit'> {
+  /** See {@link QueueLimits.rateLimit}. Null, which `stats()` returns for no limit, removes the limit too. */
+  readonly rateLimit?: RateLimit | false | null;
   /** Whether the queue records events. `events()` turns this on. */
   readonly events?: boolean;
 }
@@ -109,7 +111,7 @@ export function configureCommand(
     paused,
     events: events === undefined ? null : toBoolean(at.where, 'events', events),
     keyConcurrency: keyConcurrency === undefined ? null : parseCount(at, 'keyConcurrency', keyConcurrency, 1),
-    rate: parseRate(at, 'rateLimit', rateLimit),
+    rate: parseRate(at, 'rateLimit', rateLimit === null ? false : rateLimit),
   };
 }
 

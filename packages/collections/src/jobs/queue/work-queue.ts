@@ -410,10 +410,10 @@ export class WorkQueue<V, R = unknown> {
     return configure(this.#storedKey, [configureCommand(this.#storedKey, {}, false)], options);
   }
 
-  /** Stores the settings that are given, for all processes. `false` removes a limit, and null is refused. */
+  /** Stores the settings that are given, for all processes. `false` removes a limit. Null is refused, except as `rateLimit`. */
   async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
     const read = this.#storedKey.options(settings, { ...QUEUE_LIMIT_OPTIONS, events: true });
-    const { events, keyConcurrency, ...removable } = { ...settings };
+    const { events, keyConcurrency, rateLimit, ...removable } = { ...settings };
     for (const [option, value] of Object.entries<unknown>(removable))
       if (value === null)
         throw badOption(
@@ -422,7 +422,7 @@ export class WorkQueue<V, R = unknown> {
           value,
           'false to remove the limit, or omitted to keep it',
         );
-    return await configure(this.#storedKey, settingsCommands(this.#storedKey, read), options);
+    return await configure(this.#storedKey, settingsCommands(this.#storedKey, rateLimit === null ? { ...read, rateLimit } : read), options);
   }
 
   /**

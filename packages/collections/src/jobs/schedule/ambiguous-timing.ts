@@ -2,9 +2,11 @@ import { SmaltiError } from '@smalti/core';
 import type { Spec } from './schedule-types.ts';
 
 /** Matches the zones of three letters, except those that have only one meaning. */
-const AMBIGUOUS_ZONE = /^(?!UTC|UCT|GMT|[CEMW]ET|PRC|RO[CK])[a-z]{3}$/i;
+const AMBIGUOUS_ZONE = /^(?!UTC|UCT|GMT|[CEMW]ET|[HJ]ST|PRC|RO[CK])[a-z]{3}$/i;
 /** Matches a weekday that is given as a number, but not the number of a step or of the week in a month. */
 const WEEKDAY_NUMBER = /(?:^|[,+-])[1-7]/;
+/** This range has every day, wherever the count begins. */
+const ALL_WEEKDAYS = '1-7';
 /** Quartz has no weekday 0, so an expression with it counts from 0. */
 const WEEKDAY_ZERO = /(?:^|[,+])0(?!\d)/;
 
@@ -30,7 +32,7 @@ function describeAmbiguity(fields: readonly string[]): string | null {
   const [day = '', month = '', weekday = ''] = fields.slice(-3);
   if ([...fields.slice(0, -3), month].some((field) => field.includes('?')))
     return 'a ? stands only for the day of the month or the weekday. Six fields begin with the seconds, and do not end with the year as in AWS; remove the year, or write * for the ?';
-  if (day === '?' && WEEKDAY_NUMBER.test(weekday) && !WEEKDAY_ZERO.test(weekday))
+  if (day === '?' && weekday !== ALL_WEEKDAYS && WEEKDAY_NUMBER.test(weekday) && !WEEKDAY_ZERO.test(weekday))
     return 'weekday 1 is Monday in Unix cron, but Sunday in Quartz; use names such as MON';
   const isRestricted = (field: string): boolean => field !== '*' && field !== '?';
   const hasStep = day.startsWith('*') || weekday.startsWith('*');

@@ -28,6 +28,8 @@ it.each([
   ['0 0 */2 * *', 'UTC'],
   ['0 0 1 * 1', 'UTC'],
   ['@daily', 'UTC'],
+  ['0 0 9 ? * 1-7', 'JST'],
+  ['0 9 * * *', 'HST'],
 ])('%s in %s is accepted', (expression, timeZone) => {
   expect(resolveTiming('s', expression, { timeZone }).spec).toMatchObject({ expression, timeZone });
 });
