@@ -79,7 +79,9 @@ export function setUp(
     machine.tick(now());
   };
   return {
-    collections: new backend.Collections(backend.of({ client, machine, process })),
+    collections: new backend.Collections(
+      Object.assign(backend.of({ client, machine, process }), { hasTicket: client.hasTicket === true }),
+    ),
     machine,
     log,
     leave: () => end.abort(),
