@@ -422,7 +422,11 @@ export class WorkQueue<V, R = unknown> {
           value,
           'false to remove the limit, or omitted to keep it',
         );
-    return await configure(this.#storedKey, settingsCommands(this.#storedKey, rateLimit === null ? { ...read, rateLimit } : read), options);
+    return await configure(
+      this.#storedKey,
+      settingsCommands(this.#storedKey, rateLimit === null ? { ...read, rateLimit } : read),
+      options,
+    );
   }
 
   /**

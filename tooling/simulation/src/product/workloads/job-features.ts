@@ -70,11 +70,6 @@ class JobFeatures implements RunningWorkload {
   #endings: string[] | null = null;
   /** The event reader of each host. It resumes from its last position after a restart. */
   readonly #eventReaders = new Map<string, { after: number; readonly endings: string[] }>();
-  /**
-   * The slow jobs whose latest attempt ended within the time limit, because its signal aborted for another
-   * reason.
-   */
-  readonly #earlyAbortedIds = new Set<string>();
   readonly #resultWaiters = new Set<{ readonly app: App }>();
 
   constructor(cluster: Cluster) {
@@ -129,14 +124,12 @@ class JobFeatures implements RunningWorkload {
 
   async #handleJob(app: App, job: Job<Kind>): Promise<string> {
     if (job.value === 'fatal') throw new UnrecoverableError('fatal');
-    const { sim } = this.#cluster.world;
-    const [startedAt, isSlow] = [sim.now, job.value === 'slow' && job.failures === 0];
+    const isSlow = job.value === 'slow' && job.failures === 0;
     if (isSlow) await app.sleep(2 * QUEUE_OPTIONS.timeLimitMs, job.signal);
     for (let step = 1; step <= PROGRESS_STEPS; step++) {
       void job.progress(job.id);
       await app.sleep(40);
     }
-    if (isSlow && sim.now - startedAt < QUEUE_OPTIONS.timeLimitMs) this.#earlyAbortedIds.add(job.id);
     return job.id;
   }
 
@@ -241,7 +234,7 @@ class JobFeatures implements RunningWorkload {
     const job = this.#jobs.get(id) as LoggedJob;
     if (state !== 'cancelled' && (state === 'dead') !== (job.kind === 'fatal'))
       this.#fail(`the ${job.kind} job ${id} is ${state}`);
-    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut && !this.#earlyAbortedIds.has(id))
+    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut)
       this.#fail(`job ${id} completed after its time limit`);
     this.#cluster.world.count(`${state} job`);
     this.#endings?.push(`${state} ${id}`);
