@@ -174,10 +174,7 @@ export class HandlerScope {
 
   #put(key: string, value: string | undefined): boolean {
     const { store } = this;
-    if (store instanceof PagedState) {
-      this.digest?.replace(key, store.get(key), value);
-      return this.#ensureSavepoint(store).put(key, value);
-    }
+    if (store instanceof PagedState) return this.#ensureSavepoint(store).put(key, value, this.digest);
     const previous = store.put(key, value);
     this.digest?.replace(key, previous, value);
     /* mark: records-undo */ this.#undoLog.push([key, previous]);
@@ -188,9 +185,10 @@ export class HandlerScope {
   clear(from: string, to: string): void {
     const { store } = this;
     if (store instanceof PagedState) {
-      // The rows may be too many to read, so the digest takes their number instead.
-      this.digest?.replace(from, `${store.count(from, to)} rows`, '0 rows');
+      const { length } = store;
       this.#ensureSavepoint(store).clear(from, to);
+      // The rows may be too many to read, so the digest takes their number instead.
+      this.digest?.replace(from, `${length - store.length} rows`, '0 rows');
       return;
     }
     for (const [key] of store.entries(from, false)) {

@@ -5,6 +5,7 @@ import type { CheckpointView } from '@smalti/core';
 import { CHECK_HEAP } from '@smalti/core-internal';
 import { OrderedTree, textOrder } from '@smalti/keyspace/internal/tree';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
+import type { StateDigest } from './state-digest.ts';
 
 /** The memory of a change besides its bytes: its record, two string headers and its slots in the trees. */
 const CHANGE_OVERHEAD_BYTES = 160;
@@ -93,11 +94,13 @@ export class Overlay {
   }
 
   /** Stores the value, or deletes the key if the value is undefined. Returns true if the key existed. */
-  put(key: string, value: string | undefined): boolean {
+  put(key: string, value: string | undefined, digest?: StateDigest | null): boolean {
     const earlier = this.#changes.get(key);
     if (earlier !== undefined) this.view?.[CHECK_HEAP]?.();
-    const place = earlier ?? this.seekInView(key);
+    const found = earlier === undefined ? this.view?.seek(binaryToBytes(key)) : undefined;
+    const place = earlier ?? { rank: found?.rank ?? 0, isInView: found?.value !== undefined };
     const existed = this.#has(key, place);
+    digest?.replace(key, existed && found?.value ? fromCharCodes(found.value) : earlier?.value, value);
     this.#recordChange(key, { value, rank: place.rank, isInView: place.isInView, serial: ++this.serial });
     return existed;
   }

@@ -4,6 +4,7 @@
 import type { CheckpointView, Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { binaryToBytes, fromCharCodes } from '../values/binary-string.ts';
 import { Overlay, type Piece } from './overlay.ts';
+import type { StateDigest } from './state-digest.ts';
 
 /** The number of states that read each view. The last one releases it. */
 const readerCountByView = new WeakMap<CheckpointView, number>();
@@ -44,8 +45,8 @@ export class PagedState implements Snapshot {
   }
 
   /** Stores the value, or deletes the key if the value is undefined. Returns true if the key existed. */
-  put(key: string, value: string | undefined): boolean {
-    return this.#overlay.put(key, value);
+  put(key: string, value: string | undefined, digest?: StateDigest | null): boolean {
+    return this.#overlay.put(key, value, digest);
   }
 
   /** Deletes the keys `from`, inclusive, to `to`, exclusive. */
