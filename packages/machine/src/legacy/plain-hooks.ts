@@ -19,7 +19,10 @@ interface StoredTasks<Task> {
 }
 
 /** Returns a hook with a plain key whose failed task has this id. */
-export function findPlainHook<Task extends StoredTask>(tasks: StoredTasks<Task>, id: string): Task | undefined {
+export function findPlainHook<Task extends StoredTask>(
+  tasks: StoredTasks<Task>,
+  id: string,
+): Task | undefined {
   let [count, bytes] = [0, 0];
   for (const key of tasks.keysBetween('@failure/0', '@failure/:')) {
     if (++count > MAX_SEARCHED_HOOKS || bytes > MAX_SEARCHED_BYTES) break;

@@ -100,8 +100,10 @@ function hookTaskOf(
 ): Task {
   const failure: StoredFailure = { key, id, input: orderedInputCodec.decode(input), error: error ?? '' };
   const dueAt = Math.floor(context.time);
-  const prefix = isUnrecoverable ? UNRECOVERABLE_PREFIX : `${RETRYABLE_PREFIX}${id}/`;
-  const hookKey = `${prefix}${/* mark: hook-key */ context.at.index}.${dueAt}`;
+  const [prefix, place] = isUnrecoverable
+    ? [UNRECOVERABLE_PREFIX, context.at.index]
+    : [RETRYABLE_PREFIX, `${id}/${context.at.index}`];
+  const hookKey = `${prefix}${/* mark: hook-key */ place}.${dueAt}`;
   return newTask({ key: hookKey, name, input: scope.encodeInput(failure), dueAt }, context, 0);
 }
 

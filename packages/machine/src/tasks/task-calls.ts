@@ -118,8 +118,9 @@ export function updateTask(
   switch (call[0]) {
     case '@claim': {
       if (time < task.nextAt || tasks.heldSince !== null) return false;
-      const hook = attempts === 0 && table.actions.has(task.name) ? findHook(tasks, task) : undefined;
-      if (/* mark: retry-awaits-hook */ hook !== undefined) {
+      const mayBeRetry = attempts === 0 && table.actions.has(task.name);
+      const hook = /* mark: retry-awaits-hook */ mayBeRetry ? findHook(tasks, task) : undefined;
+      if (hook !== undefined) {
         tasks.set(behindHook(table, scope, task, hook, time));
         return false;
       }

@@ -35,9 +35,8 @@ export class ReplayRepair {
 
   /** Returns the checkpoint if it repairs the state, and otherwise null. */
   filter(agreed: Anchor | null): Anchor | null {
-    return agreed !== null && /* mark: repair-follows-replay */ agreed.at.index >= this.fromIndex
-      ? agreed
-      : null;
+    const isLateEnough = (agreed?.at.index ?? 0) >= this.fromIndex;
+    return /* mark: repair-follows-replay */ isLateEnough ? agreed : null;
   }
 
   /** Stops the node if no repair is in sight. Returns the milliseconds until the next check is needed. */

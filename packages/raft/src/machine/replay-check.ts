@@ -94,12 +94,8 @@ export class ReplayCheck {
   /** Called after a batch of entries. The state must be complete and readable. */
   onApplied(at: Cursor): void {
     const { digest, clock } = this.#deps;
-    if (
-      digest.runs === this.#recordedRuns ||
-      /* mark: replay-keeps-record */ this.isChecking ||
-      this.#isStateWrong
-    )
-      return;
+    const keepsRecord = this.isChecking || this.#isStateWrong;
+    if (digest.runs === this.#recordedRuns || /* mark: replay-keeps-record */ keepsRecord) return;
     this.#recordedRuns = digest.runs;
     if (at.index > (this.#startingPoints.at(-1)?.at.index ?? 0)) this.#lastPoint = this.#pointAt(at);
     this.#timer ??= clock.setTimer(RECORD_DELAY_MS, () => this.#save());
@@ -122,8 +118,9 @@ export class ReplayCheck {
     // A single node may lose the end of its log, and an operator may skip a command that this node had
     // applied.
     const isVoid = term !== expected.at.term || this.#deps.skipsInLog.skipsAcross(index);
+    const isEqual = actual.digest === expected.digest;
     if (isVoid) this.#expect([]);
-    else if (!this.#isComparable || /* mark: replay-is-compared */ actual.digest === expected.digest) {
+    else if (!this.#isComparable || /* mark: replay-is-compared */ isEqual) {
       if (!this.#isComparable) this.#restartAt(expected);
       this.#isComparable = true;
       this.#expect(this.#expected.slice(1));

@@ -14,7 +14,7 @@ export const BUGS: readonly Bug[] = bugsFor(editHandler, /has lost acknowledged 
   },
   'repair-replays-the-edit': {
     what: 'A node is repaired from a checkpoint that precedes the commands of the edited handler',
-    seed: 2,
+    seed: 3,
     marks: { 'repair-follows-replay': 'true' },
   },
   'replay-restarts-the-digest': {

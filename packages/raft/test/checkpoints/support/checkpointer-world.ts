@@ -119,10 +119,7 @@ export class CheckpointerNode {
       draftTable: () => [],
       context,
       options: resolveCheckpointOptions({ ...options, store: this.store }, { durable: this.isLogDurable }),
-      log: { last: ORIGIN,
-        bytes: 0,
-        base: ORIGIN,
-      },
+      log: { last: ORIGIN, bytes: 0, base: ORIGIN },
       driver: {
         step: () => {},
         announceCheckpoint: (anchor) => this.announced.push(anchor),

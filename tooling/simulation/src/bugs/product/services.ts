@@ -210,7 +210,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
       what: 'The hook of a failure replaces that of another failure with the same time',
       seed: 18,
       marks: { 'hook-key': '0' },
-      symptom: /^failures-are-reported.*never received/,
+      symptom: /^failures-are-reported.*(never received|is retried)/,
     },
     'retry-overtakes-its-hook': {
       what: 'A retried task starts before the hook of its last failure has taken effect',
