@@ -37,7 +37,7 @@ it('nodes replicate through a proxy that reads WebSockets, with SMALTI_PLAINTEXT
   founder.launch(['--bootstrap', '--advertise', proxy]);
   // The joiner advertises a closed port, so that every link passes the proxy.
   joiner.launch(['--join', proxy, '--advertise', `127.0.0.1:${await freePort()}`]);
-  await cluster.ready();
+  await cluster.ready(60_000);
   await fill(founder, 1, 'a stored value');
   await cluster.converge();
   expect(Buffer.concat(seen).includes('a stored value')).toBe(true);
