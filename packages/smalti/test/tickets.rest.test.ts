@@ -124,7 +124,7 @@ describe('the text of an exception', () => {
     await expect(backend.queries.crash()).rejects.toThrow(SECRET);
     await expect(holder.queries.crash()).rejects.toThrow(/^the call has failed with an exception/);
     expect(shown(warn.mock.calls)).toContain(SECRET);
-    await expect(holder.commands.refuse()).rejects.toThrow('the shop is closed');
+    await expect(holder.commands.refuse(undefined)).rejects.toThrow('the shop is closed');
     const error = await holder.commands
       .crash(undefined, { timeoutMs: 500 })
       .catch((thrown: unknown) => thrown);

@@ -117,7 +117,7 @@ export function configureCommand(
 
 function setLimitsCommand(
   at: StoredKey,
-  limits: QueueLimits,
+  limits: Omit<QueueLimits, 'rateLimit'>,
   pauseMs: number | null = null,
 ): SetLimitsCommand {
   const { queueConcurrency: slots, keyRateLimit, keepDead } = limits;

@@ -217,7 +217,6 @@ class JobFeatures implements RunningWorkload {
     if (waiting.some(({ priority }) => priority < job.priority))
       this.#cluster.world.count('start by priority');
     job.state = 'started';
-    this.#earlyAbortedIds.delete(id);
     const ofKey = live.filter(({ key, state }) => key !== '' && state === 'started').length;
     if (ofKey > KEY_CONCURRENCY) this.#fail('a key exceeded its concurrency');
     if (ofKey === KEY_CONCURRENCY) this.#cluster.world.count('saturated key');
