@@ -20,6 +20,8 @@ const INCOMPLETE_PATTERNS = [
   /^declare /m,
   // It needs other nodes, a bucket or a secret.
   /:\d{4}\b|:\/\/|process\.env/,
+  // It runs until the user presses Ctrl-C.
+  /'SIGINT'/,
   // It is a test file, or a program for a parent process or a command line.
   /from '(vitest|@smalti\/compliance\/child-process|@smalti\/cli)'/,
 ];
