@@ -3,9 +3,9 @@ import type { TicketValidator } from '@smalti/core';
 import { hostNameOf, isLoopback } from '../network/address.ts';
 import { areSameSecret, digestOfSecret, type SecretDigest } from './secrets.ts';
 
-/** Public DNS has none of these names, so a web page on the internet cannot point one at a node. */
+/** The names of containers and of Kubernetes Services. */
 const PRIVATE_NAME_PATTERN = /^[^.]+$|\.(?:internal|svc|cluster\.local)$/;
-/** A request with one of these headers comes from a web page or through a reverse proxy. */
+/** A WebSocket request with one of these headers comes from a web page or through a reverse proxy. */
 const INDIRECT_HEADERS = ['origin', 'forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip'];
 
 /** The headers of an HTTP request, by their names in lower case. */
@@ -67,24 +67,28 @@ export class Access {
   }
 
   /**
-   * Returns true if a request may be served under its `Host` header. Without a password, only the network
+   * Returns true if a request with this `Host` header may be served. Without a password, only the network
    * keeps strangers out. A web page gets past it by pointing its own host name at the node (DNS rebinding),
    * and a reverse proxy lets everybody in. Both send a name that the operator has not listed.
-   *
-   * With `allowAnonymous`, the operator has let the node's network in, whose programs use private names, such
-   * as that of a container.
    */
-  servesHost(headers: RequestHeaders): boolean {
-    const { host: header = '' } = headers;
+  servesHost(header: string): boolean {
     if (this.needsPassword || header === this.#lastServedHost) return true;
     const name = hostNameOf(header);
     if (name === null) return false;
     const isServed = isIP(name) !== 0 || /(?:^|\.)localhost$/.test(name) || this.#allowedHosts.has(name);
     if (isServed) this.#lastServedHost = header;
-    return isServed || (this.#allowsAnonymous && isPrivateRequest(name, headers));
+    return isServed;
   }
-}
 
-function isPrivateRequest(hostName: string, headers: RequestHeaders): boolean {
-  return PRIVATE_NAME_PATTERN.test(hostName) && INDIRECT_HEADERS.every((name) => headers[name] === undefined);
+  /**
+   * Like {@link servesHost}, for a WebSocket request. With `allowAnonymous`, the operator has let the node's
+   * network in, whose programs use private names, such as that of a container. Other requests cannot have
+   * this exception, because a page's read from its own origin has no `Origin`, and so looks like a program's.
+   */
+  servesWebSocket(headers: RequestHeaders): boolean {
+    const { host = '' } = headers;
+    if (this.servesHost(host)) return true;
+    const isDirect = INDIRECT_HEADERS.every((name) => headers[name] === undefined);
+    return this.#allowsAnonymous && isDirect && PRIVATE_NAME_PATTERN.test(hostNameOf(host) ?? '');
+  }
 }

@@ -28,7 +28,7 @@ export function checkAccess(
     // Only these headers have the host that the server supplies for HTTP/1.0.
     const { host = '' } = headers;
     const isKeptOut = access.keepsOut(socket.remoteAddress);
-    const isOpen = !access.needsPassword && !isKeptOut && access.servesHost(headers);
+    const isOpen = !access.needsPassword && !isKeptOut && access.servesHost(host);
     const { method, path } = context.req;
     if (isOpen || HEALTH_PATHS.has(path) || (method === 'OPTIONS' && path === '/')) return;
     const authorization = context.req.header('authorization') ?? '';

@@ -82,7 +82,8 @@ export class ClientUpgrades {
 
   async #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> {
     const { origin, host = '' } = request.headers;
-    if (!this.#access.servesHost(request.headers)) return refuseWithCause(socket, foreignHostError(host));
+    if (!this.#access.servesWebSocket(request.headers))
+      return refuseWithCause(socket, foreignHostError(host));
     // Browsers let any page open a WebSocket to any host. Other clients send no origin.
     if (origin !== undefined && !this.#allowedOrigins.has(origin.toLowerCase())) {
       const text = `pages from ${origin} may not connect: add the origin to --allowed-origins`;

@@ -82,14 +82,17 @@ describe('a node without a password', () => {
     expect((await text(socket)).split(' ')[1]).toBe(String(status));
   });
 
-  it('refuses a client under a foreign host name, and gives it the remedy', async () => {
-    const { ask } = await serve();
-    const upgrade = { host: 'page.example:9', connection: 'upgrade', upgrade: 'websocket' };
-    expect(await ask('GET', '/client', upgrade)).toMatchObject({
-      statusCode: 403,
-      headers: { 'smalti-cause': expect.stringMatching(/"page.example".*--allowed-hosts/) },
-    });
-  });
+  it.each(['page.example', 'smalti'])(
+    'refuses a client under the name %s, and gives the remedy',
+    async (name) => {
+      const { ask } = await serve();
+      const upgrade = { host: `${name}:9`, connection: 'upgrade', upgrade: 'websocket' };
+      expect(await ask('GET', '/client', upgrade)).toMatchObject({
+        statusCode: 403,
+        headers: { 'smalti-cause': expect.stringMatching(`"${name}".*--allowed-hosts`) },
+      });
+    },
+  );
 
   it('fails the preflight of a cross-origin write', async () => {
     const { ask } = await serve();
@@ -97,22 +100,30 @@ describe('a node without a password', () => {
   });
 });
 
-it.each<[Record<string, string>, number]>([
-  [{ host: 'smalti:9' }, 204],
-  [{ host: 'host.docker.internal' }, 204],
-  [{ host: 'smalti.default.svc' }, 204],
-  [{ host: 'smalti.default.svc.cluster.local.:9' }, 204],
-  [{ host: 'page.example' }, 403],
-  [{ host: 'svc.page.example' }, 403],
-  [{ host: 'printer.local' }, 403],
-  [{ host: 'smalti:9', origin: 'http://smalti:9' }, 403],
-  [{ host: 'smalti:9', 'x-forwarded-for': '192.0.2.1' }, 403],
-  [{ host: 'smalti:9', forwarded: 'for=192.0.2.1' }, 403],
-])('a node that allows anonymous clients answers a write with %j with %i', async (headers, status) => {
-  const { ask } = await serve(new Access([], false, [], true));
-  // An earlier request for the same host must not decide a later one.
-  await ask('GET', '/kv/a', { host: 'smalti:9' });
-  expect((await ask('PUT', '/kv/a', headers)).statusCode).toBe(status);
+describe('a node that allows anonymous clients', () => {
+  // The cases share it, because an earlier request for a host must not decide a later one.
+  const access = new Access([], false, [], true);
+
+  it.each<[Record<string, string>, boolean]>([
+    [{ host: 'smalti:9' }, true],
+    [{ host: 'host.docker.internal' }, true],
+    [{ host: 'smalti.default.svc' }, true],
+    [{ host: 'smalti.default.svc.cluster.local.:9' }, true],
+    [{ host: 'page.example' }, false],
+    [{ host: 'svc.page.example' }, false],
+    [{ host: 'printer.local' }, false],
+    [{ host: 'smalti:9', origin: 'http://smalti:9' }, false],
+    [{ host: 'smalti:9', 'x-forwarded-for': '192.0.2.1' }, false],
+    [{ host: 'smalti:9', forwarded: 'for=192.0.2.1' }, false],
+  ])('serves a WebSocket request with %j: %s', (headers, isServed) => {
+    expect(access.servesWebSocket(headers)).toBe(isServed);
+  });
+
+  // A page sends no Origin in a read from its own origin, and nginx by default sends only the upstream's name.
+  it.each(['GET', 'PUT'])('refuses a %s under a private name', async (method) => {
+    const { ask } = await serve(access);
+    expect((await ask(method, '/kv/a', { host: 'smalti:9' })).statusCode).toBe(403);
+  });
 });
 
 it.each<[Record<string, string>, number]>([
