@@ -100,7 +100,14 @@ function passArchive(all: readonly AnyStateSync[], { archive, strategies }: Sync
     withDescendants([strategy]).some(
       (each) => !each.children && Reflect.get(each, 'withArchive') !== undefined && !served.includes(each),
     );
-  return all.map((each) => (lacksArchive(each) ? withArchive(each, archive) : each));
+  return all.map((each) => {
+    if (archive === null || !lacksArchive(each)) return each;
+    const result = withArchive(each, archive);
+    if (result !== each || !each.children) return result;
+    const rule =
+      "does not pass the node's archive to its children: read archive of the function's argument, and pass it to withArchive of each child";
+    throw new UsageError('the result of plugins.sync', each.name, rule);
+  });
 }
 
 /** Returns false if every strategy declares that it catches up in the other way. */

@@ -144,6 +144,15 @@ describe('a function in plugins.sync', () => {
     expect(resolve({ sync, strategies: [snapshot] }, 'auto', archive)).toContain('(snapshot+archive ');
   });
 
+  it.each([{ name: 'copy' }, { withArchive: undefined }])(
+    'must read the archive for a parent with %o, which does not pass it to its children',
+    (changes) => {
+      const plugins = { sync: () => [{ ...autoSync([replay, snapshot]), ...changes } as AnyStateSync] };
+      expect(() => resolve(plugins, 'auto', archive)).toThrow("does not pass the node's archive");
+      expect(resolve(plugins)).toBe('(replay snapshot)');
+    },
+  );
+
   it.each<[Plugins, SyncChoice, string]>([
     [{ sync: () => [replay, snapshot] }, 'snapshot', 'does not read choice'],
     [{ sync: () => [replay], strategies: [relay] }, 'auto', 'does not read strategies'],
