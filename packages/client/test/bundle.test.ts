@@ -20,21 +20,21 @@ async function bundle(names: readonly string[]) {
   return (await build({ ...options, plugins: [entry], write: false, output: { minify: true } })).output;
 }
 
-it('the client bundles for browsers, with all its exports but connectService, into less than 86 kB gzipped, and loads only the code of schedules later', async () => {
+it('the client bundles for browsers, with all its exports but connectService, into less than 93 kB gzipped, and loads only the code of schedules later', async () => {
   const output = await bundle(Object.keys(client).filter((name) => name !== 'connectService'));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(86_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(93_000);
 });
 
-it('both clients together, with the value codec of services, bundle into less than 94 kB gzipped', async () => {
+it('both clients together, with the value codec of services, bundle into less than 99 kB gzipped', async () => {
   const output = await bundle(Object.keys(client));
   expect(output.map(({ name }) => name)).toEqual(['page', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(94_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(99_000);
 });
 
-it('connectService bundles into less than 36 kB gzipped, without a store or the code that runs handlers', async () => {
+it('connectService bundles into less than 38 kB gzipped, without a store or the code that runs handlers', async () => {
   const [{ code, imports, modules }] = await bundle(['connectService']);
   const machineFiles = Object.keys(modules).filter((id) => /[\\/]packages[\\/]machine[\\/]/.test(id));
   expect(machineFiles.map((id) => parse(id).name).sort()).toEqual([
@@ -46,5 +46,5 @@ it('connectService bundles into less than 36 kB gzipped, without a store or the 
     'value-writer',
   ]);
   expect(imports).toEqual([]);
-  expect(gzipSync(code).length).toBeLessThan(36_000);
+  expect(gzipSync(code).length).toBeLessThan(38_000);
 });

@@ -1,6 +1,7 @@
 import { leaseKey } from '@smalti/keyspace/internal/wire';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Held } from '../../src/index.ts';
+import { backend } from '../backend.ts';
 import {
   type LockHarness,
   markHandled,
@@ -104,7 +105,6 @@ describe('run whose lock was lost', () => {
   });
 
   it.each<[string, (harness: LockHarness, a: Process) => unknown]>([
-    ['the cluster was restored', (harness) => Object.assign(harness, { cluster: 'c2'.repeat(16) })],
     ['the group does not answer', (_, a) => Object.assign(a, { fails: 'OFFLINE' })],
     ['its lease ended over an hour ago', (harness) => harness.jump(3_600_001)],
   ])('rejects if %s', async (_, change) => {
@@ -114,6 +114,13 @@ describe('run whose lock was lost', () => {
     // This entry lets the lease expire.
     harness.apply({ op: 'del', keys: ['k'] });
     change(harness, a);
+    await expect(sim.complete(run)).rejects.toMatchObject(LOST);
+  });
+
+  // Skipped on a client, which learns its cluster when it connects.
+  it.skipIf(backend.isClient)('rejects if the cluster was restored', async () => {
+    const { harness, sim, a } = threeProcesses();
+    const run = runAndLose(a, () => Object.assign(harness, { cluster: 'c2'.repeat(16) }));
     await expect(sim.complete(run)).rejects.toMatchObject(LOST);
   });
 
