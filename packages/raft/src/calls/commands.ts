@@ -242,7 +242,9 @@ export class Commands implements PendingCommands {
       try {
         const commands = request.commands.map((each) => preparer?.toOutgoing?.(each) ?? each);
         // A schema's output can be larger than its input.
-        const bytes = checkAndCountBytes(commands, request.kind, this.#context.limits, false);
+        const { limits } = this.#context;
+        const isLarge = request.commands.some(({ length }) => length > limits.maxCommandBytes);
+        const bytes = checkAndCountBytes(commands, request.kind, limits, isLarge);
         this.#admission.releaseBytes(request.calls?.pending ?? null, request.bytes - bytes);
         Object.assign(request, { commands, bytes });
       } catch (error) {
