@@ -28,6 +28,17 @@ function storedKey(key: string): string | Uint8Array {
   return Buffer.concat([Buffer.of(0xff), Buffer.from(JSON.stringify(key))]);
 }
 
+/** Reverses {@link storedKey} for a key that a map has read as text, in which the first byte is replaced. */
+function keyOf(text: string): string {
+  if (!text.startsWith('\ufffd"')) return text;
+  try {
+    const key: string = JSON.parse(text.slice(1));
+    return key.isWellFormed() ? text : key;
+  } catch {
+    return text;
+  }
+}
+
 type Listener = (...args: unknown[]) => void;
 
 /**
@@ -136,7 +147,8 @@ abstract class KeyvStore extends EventEmitter {
 
   /** Yields the keys and values of this namespace, from one snapshot. */
   async *iterator(): AsyncGenerator<[string, string], void> {
-    yield* this.#mapFor(null).entries(this.#calls.options) as AsyncIterable<[string, string]>;
+    for await (const [text, value] of this.#mapFor(null).entries(this.#calls.options))
+      yield [keyOf(text), value as string];
   }
 
   /** Stores a value, or deletes it if its TTL has passed. */

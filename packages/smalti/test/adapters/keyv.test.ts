@@ -51,6 +51,7 @@ describe.each([
       for (const key of keys) expect(await cache.set(key, key, 50.5 * 365 * 24 * 60 * MINUTE)).toBe(true);
       expect(await cache.delete('\ud83e')).toBe(true);
       expect(await cache.getMany(keys)).toEqual(['\ud83d', undefined, '\ufffd']);
+      expect(await entriesOf(cache)).toEqual(['\ufffd', '\ud83d'].map((key) => [key, key]));
     });
 
     it('shares values between processes', async () => {
