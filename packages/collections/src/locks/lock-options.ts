@@ -17,8 +17,10 @@ export interface LockOptions {
    * in a single process without ports. [Group time](docs/internals/group-time.md#jumps) has the details.
    */
   readonly ttlMs?: Duration;
-  /** How many holders the lock can have at once. Use the same number in all processes. While a process holds
-   * the lock with a smaller number, its requests obey that number. Default 1. */
+  /**
+   * How many holders the lock can have at once. Use the same number in all processes. While a process holds
+   * or awaits the lock with a smaller number, its other requests obey that number. Default 1.
+   */
   readonly permits?: number;
   /**
    * A note about the holder, such as its host name. The note is shown by `holders()` and in timeout errors.

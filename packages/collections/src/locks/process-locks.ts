@@ -22,8 +22,6 @@ const NOT_REENTRANT_HINT = 'locks are not reentrant, so taking a lock inside its
 
 /** The permits of one lock that this process holds. */
 interface Holding {
-  /** Counts the holders by the option `permits` with which they have asked. */
-  readonly holdersByPermits: Map<number, number>;
   count: number;
   warning: Timer | null;
 }
@@ -34,6 +32,8 @@ export class ProcessLocks {
   readonly shutdown: Shutdown;
   readonly #waiters: Waiters;
   readonly #holdings = new Map<string, Holding>();
+  /** Counts each lock's requests and holders in this process, by their option `permits`. */
+  readonly #usersByPermits = new Map<string, Map<number, number>>();
 
   constructor(client: Backend, shutdown: Shutdown) {
     this.client = client;
@@ -92,8 +92,16 @@ export class ProcessLocks {
   ): Promise<T> {
     const { drained } = this.shutdown;
     drained.throwIfAborted();
+    const endUse = this.#beginUse(terms);
+    const permitsNow = (): number => this.#permitsFor(terms);
     try {
-      const claim = new Claim(this.client, { ...terms, permits: this.#permitsFor(terms) });
+      // The number can change while the request waits.
+      const claim = new Claim(this.client, {
+        ...terms,
+        get permits() {
+          return permitsNow();
+        },
+      });
       return await this.shutdown.track(
         withSignal([options.signal, drained], (signal) => request(claim, { ...options, signal })),
       );
@@ -103,19 +111,34 @@ export class ProcessLocks {
       const why = error.cause instanceof SmaltiError ? `; ${error.cause.message}` : '';
       const text = `${terms.where}: timed out waiting for the group; the lock is released in case it was granted${why}`;
       throw new SmaltiError('TIMEOUT', text, { retryable: true, cause: error });
+    } finally {
+      endUse();
     }
   }
 
   /**
-   * A request obeys the smallest `permits` among this process's holders, so that a changed number never
-   * admits more holders than one of them relies on.
+   * A request obeys the smallest `permits` among this process's holders and requests, so that a changed
+   * number never admits more holders than one of them relies on. Requests count because the group may have
+   * granted one whose answer has not arrived.
    */
   #permitsFor({ name, permits }: LockTerms): number {
-    return Math.min(permits, ...(this.#holdings.get(name)?.holdersByPermits.keys() ?? []));
+    return Math.min(permits, ...(this.#usersByPermits.get(name)?.keys() ?? []));
+  }
+
+  /** Counts a request or a holder, and returns the function that ends that. */
+  #beginUse({ name, permits }: LockTerms): () => void {
+    const users = this.#usersByPermits.get(name) ?? new Map<number, number>();
+    this.#usersByPermits.set(name, users.set(permits, (users.get(permits) ?? 0) + 1));
+    return () => {
+      const left = (users.get(permits) ?? 0) - 1;
+      if (left > 0) users.set(permits, left);
+      else users.delete(permits);
+      if (users.size === 0) this.#usersByPermits.delete(name);
+    };
   }
 
   #createHeld(
-    { name, permits }: LockTerms,
+    terms: LockTerms,
     claim: Claim,
     permit: Permit,
     closing: AbortSignal,
@@ -125,15 +148,13 @@ export class ProcessLocks {
       void this.shutdown.track(claim.release());
       this.shutdown.drained.throwIfAborted();
     }
-    const holding = this.#holdings.get(name) ?? { holdersByPermits: new Map(), count: 0, warning: null };
+    const { name } = terms;
+    const holding = this.#holdings.get(name) ?? { count: 0, warning: null };
     this.#holdings.set(name, holding);
-    const { holdersByPermits } = holding;
     holding.count++;
-    holdersByPermits.set(permits, (holdersByPermits.get(permits) ?? 0) + 1);
+    const endUse = this.#beginUse(terms);
     const ended = (): void => {
-      const left = (holdersByPermits.get(permits) ?? 0) - 1;
-      if (left > 0) holdersByPermits.set(permits, left);
-      else holdersByPermits.delete(permits);
+      endUse();
       holding.warning?.cancel();
       holding.warning = null;
       if (--holding.count === 0) this.#holdings.delete(name);

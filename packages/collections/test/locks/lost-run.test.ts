@@ -200,3 +200,40 @@ it('a process that changes the permits of a lock obeys the smaller number while 
     false,
   ]);
 });
+
+describe('requests of one process with different permits', () => {
+  it('do not join a holder with a smaller number that was still waiting when they were made', async () => {
+    const { sim, a } = threeProcesses();
+    const lockWith = (permits: number) => a.collections.lock('x', { permits });
+    const first = await sim.complete(lockWith(3).acquire());
+    let holders = 0;
+    const work = async (): Promise<number> => {
+      holders++;
+      await pause(a, 100);
+      return holders--;
+    };
+    const runs = [1, 3, 3, 3].map((permits) => lockWith(permits).run(work));
+    await sim.complete(first.release());
+    // The larger number applies again once that holder has left.
+    expect(await sim.complete(Promise.all(runs))).toEqual([1, 3, 2, 1]);
+  });
+
+  it.each([
+    [1, 3],
+    [3, 1],
+  ])('with %i and %i permits are not both granted if they are sent together', async (...numbers) => {
+    const { sim, a } = threeProcesses();
+    const tries = numbers.map((permits) => a.collections.lock('x', { permits }).tryAcquire());
+    expect((await sim.complete(Promise.all(tries))).map(Boolean)).toEqual([true, false]);
+  });
+
+  it('stop obeying a request that has failed', async () => {
+    const { sim, a } = threeProcesses();
+    const lockWith = (permits: number) => a.collections.lock('x', { permits });
+    await sim.complete(lockWith(2).acquire());
+    await expect(sim.complete(lockWith(1).acquire({ timeoutMs: 100 }))).rejects.toMatchObject({
+      code: 'TIMEOUT',
+    });
+    expect(await sim.complete(lockWith(2).tryAcquire())).toBeDefined();
+  });
+});
