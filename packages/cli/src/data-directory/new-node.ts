@@ -138,13 +138,7 @@ export class NewNode {
     work: (log: GroupLog) => Promise<LogAdditions>,
   ): Promise<void> {
     const log = await awaitStore<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
-    const additions = await work(log).catch(async (error: unknown) => {
-      // A plugin may keep its checkpoints outside the data directory, where they would block the next
-      // attempt.
-      for (const { anchor } of this.store.manifests())
-        await awaitStore((done) => this.store.drop(anchor, done)).catch(() => {});
-      throw error;
-    });
+    const additions = await work(log);
     await appendOrigin(log, this.founder.cluster, origin, baseTime, nodeHasher, additions);
     await awaitStore((done) => log.close(done));
   }

@@ -18,7 +18,7 @@ import { printable, timeCell } from '../terminal/format.ts';
 import { openStoredState, replayWrites, type StoredState } from './stored-state.ts';
 
 const CHOICE_ADVICE =
-  'Run the command again with --hold-tasks, which lets you look at the data and cancel tasks before any runs, or with --run-tasks';
+  'Run the command again with --hold-tasks, which lets you look at the data and cancel tasks before any runs, or with --run-tasks. If a plugin has written to a store outside the data directory, empty that store first';
 const RELEASE_ADVICE =
   'tasks are held: list them with smalti tasks, remove unwanted ones with smalti cancel-tasks, and let the rest run with smalti release-tasks';
 

@@ -19,7 +19,6 @@ import { writeDump } from '../../src/dump/dump-format.ts';
 import { DumpReader } from '../../src/dump/dump-reader.ts';
 import { RowSorter } from '../../src/dump/row-sorter.ts';
 import type { RestoreSettings } from '../../src/settings/backup-settings.ts';
-import { keptBeside } from '../rewriting-stores.ts';
 
 /** Every later release must read this sample. */
 const SAMPLE = readFileSync(join(import.meta.dirname, 'format-1.jsonl'), 'utf8');
@@ -276,13 +275,6 @@ describe('smalti restore of a dump', () => {
       /tasks are due.*purge: 1 \("nightly"\).*--hold-tasks.*--run-tasks/s,
     );
     expect(readdirSync(folder)).toEqual([]);
-  });
-
-  it('can be repeated with a flag if the checkpoints are outside the data directory', async () => {
-    const { checkpointStore } = keptBeside(join(folder, 'data'));
-    const settings = { data: join(folder, 'data'), plugins: { checkpointStore } };
-    await expect(restore(SAMPLE, { ...settings, runTasks: false })).rejects.toThrow('--run-tasks');
-    expect(await restore(SAMPLE, settings)).toContain('created n1');
   });
 
   it('counts a task as due while the lease of its attempt lasts', async () => {
