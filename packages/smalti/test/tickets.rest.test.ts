@@ -106,7 +106,10 @@ describe('the text of an exception', () => {
     const machine = defineMachine({
       name: 'example.com/faulty',
       state: { items: mapOf<boolean>() },
-      commands: { refuse: (_, __, { reject }) => reject('closed', 'the shop is closed'), crash: fail },
+      commands: {
+        refuse: (_, __: undefined, { reject }) => reject('closed', 'the shop is closed'),
+        crash: fail,
+      },
       queries: { crash: fail },
     });
     const warn = vi.fn();
