@@ -59,6 +59,16 @@ describe('a rejected promise', () => {
       expect(await findUnhandled(later(later(() => Promise.allSettled([start()]))))).toEqual([]);
     });
   });
+
+  it('is found at the end of thousands of awaits, which overflow no stack', async () => {
+    const fulfilled = Promise.resolve();
+    const loop = (end: () => unknown) => async () => {
+      for (let turn = 0; turn < 6_000; turn++) await fulfilled;
+      void end();
+    };
+    expect(await findUnhandled(loop(ignore))).toEqual([]);
+    expect(await findUnhandled(loop(fail))).toEqual([error]);
+  });
 });
 
 describe('the output of a handler', () => {

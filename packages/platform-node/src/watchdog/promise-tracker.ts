@@ -22,6 +22,7 @@ export type OnPromise = (promise: Promise<unknown>) => void;
 
 interface Rejection {
   readonly thrown: unknown;
+  readonly tracked: Tracked;
 }
 
 interface Tracked {
@@ -77,14 +78,19 @@ export class PromiseTracker {
 
   /** Implements `Watchdog.catchRejection`. */
   catchRejection(promise: Promise<unknown>, onUnhandled: (thrown: unknown) => void): () => Rejection | null {
+    const rejections: Rejection[] = [];
+    this.#catch(promise, onUnhandled, rejections);
+    return () => rejections.find(({ tracked }) => tracked.continuations === 0) ?? null;
+  }
+
+  /** @param rejections collects those of the promise and of its offspring, however deep they are nested. */
+  #catch(promise: Promise<unknown>, onUnhandled: (thrown: unknown) => void, rejections: Rejection[]): void {
     const tracked = this.#tracked.get(promise);
     if (tracked === undefined) {
       void Promise.prototype.then.call(promise, undefined, onUnhandled);
-      return () => null;
+      return;
     }
-    let rejection: Rejection | null = null;
-    const offspring: (() => Rejection | null)[] = [];
-    tracked.catchOffspring = (created) => void offspring.push(this.catchRejection(created, onUnhandled));
+    tracked.catchOffspring = (created) => this.#catch(created, onUnhandled, rejections);
     const settle = (): void => {
       tracked.isSettled = true;
       discountAwaitedValue(tracked.parent);
@@ -96,7 +102,7 @@ export class PromiseTracker {
     const onRejected = (thrown: unknown): void => {
       settle();
       // V8 does not report the continuations of a subclass.
-      if (isPlainPromise(promise)) rejection = { thrown };
+      if (isPlainPromise(promise)) rejections.push({ thrown, tracked });
       // Node.js, too, takes a rejection for unhandled once all microtasks have run.
       nextTick(() => {
         endWait();
@@ -111,10 +117,6 @@ export class PromiseTracker {
       this.#isCatching = false;
     }
     const endWait = this.#beginWait();
-    return () =>
-      (tracked.continuations === 0 ? rejection : null) ??
-      offspring.map((probe) => probe()).find(Boolean) ??
-      null;
   }
 
   #track(promise: Promise<unknown>, parent: Promise<unknown> | undefined, run: Tracked['run']): void {
