@@ -110,12 +110,13 @@ export class Agreement {
     // marker before it knew of the skip entry took a snapshot that includes the skipped command. Even if a
     // majority took such a snapshot, the other replicas must not be repaired to that state.
     if (this.#skipsAcross(marker)) return this.#proposeOutcome({ verdict: 'abandoned', marker });
-    const verdict = tallyReports(open.configuration, this.#reports.rootsAt(marker));
+    const roots = this.#reports.rootsAt(marker);
+    const verdict = tallyReports(open.configuration, roots);
     if (verdict.type !== 'pending') this.#backoff = null;
     if (verdict.type === 'agreed')
       return this.#proposeOutcome({ verdict: 'agreed', marker, root: verdict.root });
     if (verdict.type === 'disputed') return this.#proposeOutcome({ verdict: 'disputed', marker });
-    if (quorumIsLost(open.configuration, (key) => this.#reportsNoRoot(key, marker))) {
+    if (isEveryRootLost(open.configuration, roots, (key) => this.#reportsNoRoot(key, marker))) {
       const waitMs = this.#proposeOutcome({ verdict: 'abandoned', marker });
       const failures = this.#backoff?.failures ?? 0;
       const until = now + backoffMs(FIRST_BACKOFF_MS, failures, this.#rules.abandonMs);
@@ -205,15 +206,23 @@ export function tallyReports(
   configuration: Configuration,
   reports: ReadonlyMap<MemberKey, ChunkName>,
 ): Verdict {
-  const roots = new Set(reports.values());
-  for (const root of roots) {
+  for (const root of new Set(reports.values())) {
     if (hasQuorum(configuration, (key) => reports.get(key) === root)) return { type: 'agreed', root };
   }
+  return isEveryRootLost(configuration, reports, () => false) ? { type: 'disputed' } : { type: 'pending' };
+}
+
+/** Returns true if no root hash can reach a majority without the voters that will report none. */
+function isEveryRootLost(
+  configuration: Configuration,
+  reports: ReadonlyMap<MemberKey, ChunkName>,
+  reportsNoRoot: (voter: MemberKey) => boolean,
+): boolean {
   const isLost = (root: ChunkName | null): boolean =>
     quorumIsLost(configuration, (key) => {
       const reported = reports.get(key);
-      return reported !== undefined && reported !== root;
+      return reported === undefined ? reportsNoRoot(key) : reported !== root;
     });
   // Null stands for a root hash that no voter has reported yet.
-  return [null, ...roots].every(isLost) ? { type: 'disputed' } : { type: 'pending' };
+  return [null, ...new Set(reports.values())].every(isLost);
 }

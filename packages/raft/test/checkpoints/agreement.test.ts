@@ -124,6 +124,36 @@ it('H40: a leader counts reports by the configuration at the marker, not by the 
   expect(outcomes).toEqual([encodeOutcome({ verdict: 'agreed', marker: 5 as Index, root: x })]);
 });
 
+it('a leader abandons a checkpoint at once if two voters differ, and the third has given up', () => {
+  const term = 2 as Term;
+  const open = { at: { index: 5, term }, configuration: configuration(['a', 'b', 'c']) };
+  const roots: Reports = new Map([[key('a'), 'ab'.repeat(32) as ChunkName]]);
+  const outcomes: unknown[] = [];
+  const getCurrent = (voter: MemberKey) => (voter === key('c') ? { gaveUp: 5 } : null);
+  const agreement = new Agreement(
+    { abandonMs: 1e9 } as never,
+    () => ({ openMarker: open }) as never,
+    { rootsAt: () => roots, get: () => undefined, getCurrent } as never,
+    {
+      consensus: { ...UNINITIALIZED_CONSENSUS, leads: true, term },
+      applied: () => ({ index: 9 as Index, term }),
+      propose: (drafts) => {
+        outcomes.push(...drafts.map(({ payload }) => payload));
+        return [{ index: 10, term }] as never;
+      },
+    },
+    () => false,
+    () => 0,
+    FORMAT_CHOICE,
+    () => [],
+  );
+  agreement.poll(0);
+  expect(outcomes).toEqual([]);
+  roots.set(key('b'), 'cd'.repeat(32) as ChunkName);
+  agreement.poll(1);
+  expect(outcomes).toEqual([encodeOutcome({ verdict: 'abandoned', marker: 5 as Index })]);
+});
+
 it('a leader that has applied the table, but not the outcome after it, proposes no second outcome', () => {
   const term = 2 as Term;
   let [applied, last] = [9, 9];
