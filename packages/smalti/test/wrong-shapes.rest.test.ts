@@ -63,7 +63,7 @@ interface Objects extends ReturnType<typeof createObjects> {
 
 type Shaped<T> = Exclude<
   Extract<T, object>,
-  Uint8Array | Time | Duration | Batch | ((...given: never) => unknown)
+  Uint8Array | Extract<Time | Duration, object> | Batch | ((...given: never) => unknown)
 >;
 
 /** An object must have each of its optional members that is a list or an object itself. */

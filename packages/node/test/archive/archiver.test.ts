@@ -125,7 +125,6 @@ class Harness {
         log,
       } as unknown as AnyGroup,
       client: { location: 'memory', trouble: null },
-      commandArguments: ['s3://b?endpoint=e&region=r'],
       createWriter: () => Object.assign(this.writer, { checkpoints, log: logUploader }),
       memory,
       ancestry: {
