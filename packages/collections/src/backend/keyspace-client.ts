@@ -11,8 +11,8 @@ export interface KeyspaceClient {
    * Set if `execute` only adds the command to a transaction, whose steps share one limit on their results.
    */
   readonly isTransaction?: boolean;
-  /** In a transaction, returns the stored value of a cell or entry that it has read; otherwise null. */
-  readBefore?(key: string, member?: string): string | null;
+  /** In a transaction, the stored values that it has read or that its option `if` names, by `readIdOf`. */
+  readonly readValues?: Map<string, string>;
   /** Set for a client that has connected with a ticket, whose schemas the workers do not trust. */
   readonly hasTicket?: boolean;
   query(query: KvQuery, consistency: Consistency, options?: Call): Promise<Placed>;
@@ -95,4 +95,9 @@ export interface TopicListener {
 /** Converts a group time to a date in calendar time. */
 export function dateOf(client: Pick<KeyspaceClient, 'leadMs'>, groupTime: number): Date {
   return new Date(groupTime - (client.leadMs?.() ?? 0));
+}
+
+/** Identifies a value within a transaction, by its stored key and by its entry's name or its index. */
+export function readIdOf(key: string, name: string | number = ''): string {
+  return `${key.length} ${key}${name}`;
 }

@@ -10,6 +10,7 @@ import {
   tagOf,
 } from '@smalti/core-internal';
 import { dequal } from 'dequal';
+import { readIdOf } from '../backend/keyspace-client.ts';
 import { subjectGuard } from '../calls/results.ts';
 import {
   bytesOf,
@@ -111,9 +112,14 @@ const TWICE_ADVICE = {
   queue: "pass a new object that holds the schema's input",
 };
 
+/** The collection, queue or topic that has the values. A topic has no key. */
+type Owner = Pick<StoredKey, 'client' | 'where'> & { readonly key?: string };
+/** The key of an entry, the index of an item, or the id of a job. */
+type ValueName = string | number | (() => string);
+
 /** Validates, encodes and decodes the values of one collection. */
 export class Values<V> {
-  readonly #storedKey: Pick<StoredKey, 'client' | 'where'>;
+  readonly #storedKey: Owner;
   readonly #where: string;
   readonly codec: CollectionCodec<V>;
   readonly #schema: Schema<V> | null;
@@ -121,7 +127,7 @@ export class Values<V> {
 
   /** @param kind A collection stores outputs of its schema, whereas a queue also stores inputs. */
   constructor(
-    at: Pick<StoredKey, 'client' | 'where'>,
+    at: Owner,
     { codec = defaultCodec as Codec<V>, schema }: ValueOptions<V> = {},
     kind: keyof typeof TWICE_ADVICE = 'collection',
   ) {
@@ -162,12 +168,21 @@ export class Values<V> {
       : { value: this.fromStored(stored), isDerived: true };
   }
 
-  /** Returns the basis of a `set` in a transaction that has read the value. */
-  basisInTransaction(key: string, member?: string): Basis | undefined {
-    const stored = this.hasSchema ? (this.#storedKey.client.readBefore?.(key, member) ?? null) : null;
-    const basis = orElse(() => this.basisOf(stored), undefined) as Basis | undefined;
-    // An object may be replaced by a fresh input, but a plain value is read to compute the next one.
-    return basis && { value: basis.value, isDerived: typeof basis.value !== 'object' };
+  /** Like {@link toStored}, for a write that replaces a value which its transaction may have read. */
+  toReplacement(value: V, name?: ValueName): string | Promise<string> {
+    const stored = this.hasSchema ? this.#storedKey.client.readValues?.get(this.#readId(name)) : undefined;
+    const before = stored === undefined ? undefined : orElse(() => this.#decode(stored), undefined);
+    if (before === undefined) return this.toStored(value);
+    // An object or a text may be replaced by a fresh input, but a number is read to compute the next one.
+    const isDerived =
+      typeof before === 'string'
+        ? before !== '' && String(value).includes(before)
+        : typeof before !== 'object';
+    return this.toStored(value, { value: before, isDerived });
+  }
+
+  #readId(name: ValueName | undefined): string {
+    return readIdOf(this.#storedKey.key ?? '', typeof name === 'function' ? name() : name);
   }
 
   /** Like {@link toStored}, but also returns what the schema makes of its own output. */
@@ -314,7 +329,7 @@ export class Values<V> {
 
   /** True if decimal text is read as a number, and not as a string or a bigint. */
   get readsNumbers(): boolean {
-    return typeof this.fromStored('1') === 'number';
+    return typeof this.#decode('1') === 'number';
   }
 
   /**
@@ -396,12 +411,13 @@ export class Values<V> {
    * @param name names the value in the error: its key, its index, or the id of its job.
    * @throws SmaltiError `ENCODING`, for example if another program has written the value.
    */
-  fromStored(stored: string, name?: string | number | (() => string)): V {
+  fromStored(stored: string, name?: ValueName): V {
     const value = this.#decode(stored, name);
+    this.#storedKey.client.readValues?.set(this.#readId(name), stored);
     return this.#kind === 'collection' ? this.noteOutput(value) : value;
   }
 
-  #decode(stored: string, name?: string | number | (() => string)): V {
+  #decode(stored: string, name?: ValueName): V {
     try {
       const bytes = bytesOf(stored);
       if (this.codec === textCodec) return exactTextDecoder.decode(bytes) as V;

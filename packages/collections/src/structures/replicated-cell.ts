@@ -74,7 +74,7 @@ export class ReplicatedCell<V> {
     const read = this.#storedKey.options(options, CELL_OPTIONS);
     const call = pickCallOptions(read);
     const expiry = this.#storedKey.ttlOf(read) ?? 'never';
-    const encoded = this.#codec.toStored(value, this.#codec.basisInTransaction(this.#storedKey.key));
+    const encoded = this.#codec.toReplacement(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     // With `get`, the command itself refuses a key of another type. That is cheaper than a separate check,
     // but returns the old value, which is probably as long as the new one.

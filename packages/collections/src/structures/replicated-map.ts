@@ -97,7 +97,7 @@ export class ReplicatedMap<V> {
     for (const entry of checkIterable(this.#storedKey.where, 'the list of entries', entries, PAIRS_HINT)) {
       const [key, value] = this.#parsePair(entry);
       const field = this.#storedKey.member(key);
-      const encoded = this.#codec.toStored(value, this.#codec.basisInTransaction(this.#storedKey.key, field));
+      const encoded = this.#codec.toReplacement(value, () => toText(field));
       items.push([field, typeof encoded === 'string' ? encoded : await encoded]);
     }
     if (items.length === 0) return await this.#storedKey.nothing(call);

@@ -119,7 +119,7 @@ export class ReplicatedPriorityQueue<V> {
       if (typeof entry !== 'object' || entry === null || !('key' in entry && 'priority' in entry))
         throw badOption(where, 'an entry', entry, ENTRY_SHAPE);
       const [priority, member] = [this.#checkPriority(entry.priority), this.#storedKey.member(entry.key)];
-      const encoded = this.#codec.toStored(entry.value);
+      const encoded = this.#codec.toReplacement(entry.value, () => toText(member));
       items.push([priority, member, typeof encoded === 'string' ? encoded : await encoded]);
     }
     if (items.length === 0) return await this.#storedKey.nothing(options);
@@ -136,12 +136,9 @@ export class ReplicatedPriorityQueue<V> {
 
   /** Changes the value of an existing key. For a missing key, nothing is written, and `changed` is false. */
   async updateValue(key: Name, value: V, options: CallOptions = {}): Promise<Changed> {
-    const encoded = this.#codec.toStored(value);
-    const item = [
-      0,
-      this.#storedKey.member(key),
-      typeof encoded === 'string' ? encoded : await encoded,
-    ] as const;
+    const member = this.#storedKey.member(key);
+    const encoded = this.#codec.toReplacement(value, () => toText(member));
+    const item = [0, member, typeof encoded === 'string' ? encoded : await encoded] as const;
     return await this.#storedKey.change(this.#buildAdd([item], IF_PRESENT, true), options);
   }
 

@@ -113,7 +113,7 @@ export class ReplicatedVec<V> {
    */
   async set(index: number, value: V, options: CallOptions = {}): Promise<Changed> {
     const place = this.#storedKey.whole('the index', index);
-    const encoded = this.#codec.toStored(value);
+    const encoded = this.#codec.toReplacement(value, place);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
     const command = { op: 'lset', key: this.#storedKey.key, index: place, value: stored } as const;
     const { at } = await this.#storedKey.execute(command, options);

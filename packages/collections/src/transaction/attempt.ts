@@ -1,10 +1,12 @@
 import { SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, type KvStep, OK, textOf } from '@smalti/keyspace/internal/wire';
+import { readIdOf } from '../backend/keyspace-client.ts';
 import { conditionsOn, viewOf } from '../backend/local-view.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../backend/state-view.ts';
 import type { Call } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
 import type { Condition, Placed } from '../calls/results.ts';
+import { toText } from '../calls/stored-text.ts';
 import type { Job } from '../jobs/worker/job.ts';
 import { withSharedRuns } from './batch-puts.ts';
 import { checkConditionalWrites } from './conditional-writes.ts';
@@ -88,6 +90,7 @@ export class Attempt implements Transaction {
   readonly #pendingReads = new Set<string>();
   /** The collections that were read, by their names in messages. */
   readonly #readCollections = new Set<string>();
+  readonly #readValues = new Map<string, string>();
   #isFinished = false;
 
   /**
@@ -95,8 +98,21 @@ export class Attempt implements Transaction {
    * transaction.
    * @param drained is shared by all attempts of the transaction.
    * @param call the transaction's own signal and timeout.
+   * @param given the conditions of the option `if`.
    */
-  constructor(client: Backend, upToDate: () => Promise<Placed>, drained: DrainedIterators, call: Call) {
+  constructor(
+    client: Backend,
+    upToDate: () => Promise<Placed>,
+    drained: DrainedIterators,
+    call: Call,
+    given: readonly Condition[],
+  ) {
+    for (const each of given)
+      if ('held' in each && each.held !== null)
+        this.#readValues.set(
+          readIdOf(each.key, 'member' in each ? toText(each.member) : ''),
+          textOf(each.held),
+        );
     this.#call = call;
     this.#drainedIterators = drained;
     this.#client = client;
@@ -187,7 +203,7 @@ export class Attempt implements Transaction {
     if (isRemoval(name) && !this.#readCollections.has(where)) throw lostItemError(what);
     const steps: KvStep[] = [];
     const failure = Promise.resolve(
-      call(createWriteBackend(what, steps, this.#client, this.read, this.#call)),
+      call(createWriteBackend(what, steps, this.#client, this.#readValues, this.#call)),
     ).then(
       () => null,
       (error: unknown) => ({ error }),
@@ -236,6 +252,7 @@ export class Attempt implements Transaction {
       pages: (query) => this.#readPages(what, query),
       logger: this.#client.logger,
       ended: this.#client.ended,
+      readValues: this.#readValues,
       peek: (query) => this.#peek(what, query),
       view: restrictTo<StateView>(what, { look }),
     });
@@ -277,7 +294,7 @@ function createWriteBackend(
   what: string,
   steps: KvStep[],
   client: Backend,
-  read: readonly Condition[],
+  readValues: Map<string, string>,
   call: Call,
 ): Backend {
   const { logger, ended } = client;
@@ -289,12 +306,7 @@ function createWriteBackend(
     leadMs: () => client.leadMs?.() ?? 0,
     isTransaction: true,
     hasTicket: client.hasTicket === true,
-    readBefore(key, member) {
-      for (const each of read)
-        if ('held' in each && each.key === key && ('member' in each ? each.member : undefined) === member)
-          return each.held === null ? null : textOf(each.held);
-      return null;
-    },
+    readValues,
     execute: async (command, options) => {
       refuseOwnOptions(what, options, call);
       if (command.op !== 'transaction') {

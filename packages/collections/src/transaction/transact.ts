@@ -88,7 +88,7 @@ export async function transact(
     for (;;) {
       checkSubject();
       tries++;
-      const attempt = new Attempt(client, upToDate, drained, read);
+      const attempt = new Attempt(client, upToDate, drained, read, given);
       const written = await attempt.run(work).catch(async (error) => {
         if ((await attempt.conflict()) === undefined) throw error;
         // Retry, because the transaction's function has read values that never existed at the same moment.

@@ -60,6 +60,38 @@ describe.each([false, true])(
           smalti.transaction(async (tx) => tx.on(cell).set(rename(await tx.on(cell).get()))),
       ],
       [
+        'set in a transaction that has read all entries',
+        ({ smalti, map }) =>
+          smalti.transaction(async (tx) => {
+            for (const [key, old] of await collectAll(tx.on(map).entries())) tx.on(map).set(key, rename(old));
+          }),
+      ],
+      [
+        'set in a transaction that depends on an earlier read',
+        async ({ smalti, map }) => {
+          const { value, unchanged } = await map.see('tea');
+          return await smalti.transaction((tx) => tx.on(map).set('tea', rename(value)), { if: [unchanged] });
+        },
+      ],
+      [
+        'set of a vec in a transaction',
+        async ({ smalti, options }) => {
+          const vec = smalti.vec('vec', options);
+          await vec.push(TEA);
+          return await smalti.transaction(async (tx) => tx.on(vec).set(0, rename(await tx.on(vec).get(0))));
+        },
+      ],
+      [
+        'updateValue of a priority queue in a transaction',
+        async ({ smalti, options }) => {
+          const queue = smalti.priorityQueue('ranks', options);
+          await queue.extend([{ key: 'tea', priority: 1, value: TEA }]);
+          return await smalti.transaction(async (tx) =>
+            tx.on(queue).updateValue('tea', rename((await tx.on(queue).min())?.value)),
+          );
+        },
+      ],
+      [
         'compareExchange of a priority queue',
         async ({ smalti, options }) => {
           const queue = smalti.priorityQueue('ranks', options);
@@ -94,6 +126,17 @@ describe.each([false, true])(
       await cell.set(5);
       const add = smalti.transaction(async (tx) => tx.on(cell).set(((await tx.on(cell).get()) ?? 0) + 1));
       await expect(add).rejects.toMatchObject(TWICE);
+    });
+
+    it('is refused as a text in a transaction only if it contains the stored text', async () => {
+      const smalti = setUp().collections;
+      const cell = smalti.cell('c', { schema: schemaOf((text: string) => `hash(${text})`, isAsync) });
+      const replace = (next: (old?: string) => string) =>
+        smalti.transaction(async (tx) => tx.on(cell).set(next(await tx.on(cell).get())));
+      await cell.set('old');
+      await expect(replace((old) => `${old}!`)).rejects.toMatchObject(TWICE);
+      await replace(() => 'new');
+      expect(await cell.get()).toBe('hash(new)');
     });
 
     it("succeeds with either of the error's remedies", async () => {
