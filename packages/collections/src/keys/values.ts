@@ -156,7 +156,7 @@ export class Values<V> {
    * if the codec rejects it.
    */
   toStored(value: V, basis?: Basis): string | Promise<string> {
-    if (this.#schema === null || (basis === undefined && !this.#isOutput(value)))
+    if (this.#schema === null || (basis === undefined && !this.isOutput(value)))
       return this.#runSchema(value);
     return whenResolved(this.transform(value, basis), ({ output }) => output.stored);
   }
@@ -187,7 +187,7 @@ export class Values<V> {
 
   /** Like {@link toStored}, but also returns what the schema makes of its own output. */
   transform(value: V, basis?: Basis): Transformation | Promise<Transformation> {
-    const from = this.#isOutput(value) ? { ...READ_OBJECT, ...basis, isDerived: true } : basis;
+    const from = this.isOutput(value) ? { ...READ_OBJECT, ...basis, isDerived: true } : basis;
     // The input is encoded first, because a schema may change its argument.
     const input = orElse(() => this.#toForm(this.#encodeForWrite(value)), null) as StoredForm | null;
     return whenResolved(this.#runSchema(value), (stored) => {
@@ -230,7 +230,8 @@ export class Values<V> {
     return value;
   }
 
-  #isOutput(value: V): boolean {
+  /** Returns true if a read has returned this very object under the same schema. */
+  isOutput(value: V): boolean {
     return this.#schema !== null && outputsBySchema.get(this.#schema)?.has(value as object) === true;
   }
 

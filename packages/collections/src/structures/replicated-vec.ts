@@ -178,7 +178,9 @@ export class ReplicatedVec<V> {
    * is none.
    */
   async indexOf(value: V, options: ReadOptions = {}): Promise<number> {
-    const stored = await this.#codec.toStored(value);
+    const stored = this.#codec.isOutput(value)
+      ? this.#codec.encoded(value)
+      : await this.#codec.toStored(value);
     const query = {
       op: 'lfind',
       key: this.#storedKey.key,

@@ -178,6 +178,12 @@ describe.each([false, true])(
   },
 );
 
+it('indexOf finds an item by its input, and by what a read has returned', async () => {
+  const vec = setUp().collections.vec('vec', { schema: schemaOf(toCents) });
+  await vec.extend([{ ...TEA, price: 1 }, TEA]);
+  expect([await vec.indexOf(TEA), await vec.indexOf((await vec.get(1)) as Product)]).toEqual([1, 1]);
+});
+
 describe('a stored schedule', () => {
   const DAILY = '0 8 * * *';
 
