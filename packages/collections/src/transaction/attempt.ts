@@ -84,6 +84,7 @@ export class Attempt implements Transaction {
   readonly #catchUp: () => Promise<Placed>;
   readonly #drainedIterators: DrainedIterators;
   readonly #call: Call;
+  readonly #ended: Promise<void>;
   readonly #writeCalls: WriteCall[] = [];
   readonly #jobs: Job<unknown>[] = [];
   /** The reads in flight. */
@@ -99,6 +100,7 @@ export class Attempt implements Transaction {
    * @param drained is shared by all attempts of the transaction.
    * @param call the transaction's own signal and timeout.
    * @param given the conditions of the option `if`.
+   * @param ended settles as the transaction does.
    */
   constructor(
     client: Backend,
@@ -106,7 +108,9 @@ export class Attempt implements Transaction {
     drained: DrainedIterators,
     call: Call,
     given: readonly Condition[],
+    ended: Promise<void>,
   ) {
+    this.#ended = ended;
     for (const each of given)
       if ('held' in each && each.held !== null)
         this.#readValues.set(
@@ -140,6 +144,7 @@ export class Attempt implements Transaction {
     if (this.#isFinished) throw finishedError(what);
     this.needed.push(job.held);
     this.#jobs.push(job);
+    job.followTransaction(this.#ended);
     // Acknowledge the job first. Otherwise a job that this transaction puts could be dropped as a duplicate
     // of the acknowledged job.
     const steps = [job.endingWith(result)];

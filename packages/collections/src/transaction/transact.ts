@@ -83,12 +83,14 @@ export async function transact(
     return fresh;
   };
   const drained: DrainedIterators = new Map();
+  const ended = Promise.withResolvers<void>();
+  ended.promise.catch(() => {});
   let hasCommitted = false;
   try {
     for (;;) {
       checkSubject();
       tries++;
-      const attempt = new Attempt(client, upToDate, drained, read, given);
+      const attempt = new Attempt(client, upToDate, drained, read, given, ended.promise);
       const written = await attempt.run(work).catch(async (error) => {
         if ((await attempt.conflict()) === undefined) throw error;
         // Retry, because the transaction's function has read values that never existed at the same moment.
@@ -130,7 +132,11 @@ export async function transact(
       const conflict = (await attempt.conflict()) ?? attempt.read[0];
       if (conflict !== undefined) await turn.afterConflict(conflict);
     }
+  } catch (error) {
+    ended.reject(error);
+    throw error;
   } finally {
+    ended.resolve();
     turn.end(hasCommitted);
   }
 }

@@ -112,6 +112,22 @@ describe('a handler that returns early', () => {
     expect(await outcome()).toMatchObject({ state: 'dead', reason: 'Error: down' });
   });
 
+  it('ends as the transaction with tx.done that it has not awaited', async () => {
+    const forget = (value: unknown) =>
+      start(
+        (job, { worker: { collections } }) =>
+          void markHandled(
+            collections.transaction((tx) => {
+              tx.on(collections.cell('sent')).set(value);
+              tx.done(job, 'written');
+            }),
+          ),
+        { attempts: 1 },
+      );
+    expect(await (await forget(1)).outcome()).toMatchObject({ state: 'completed', result: 'written' });
+    expect(await (await forget(1n)).outcome()).toMatchObject({ state: 'dead' });
+  });
+
   it('with a generator fails, and a generator function is refused', async () => {
     async function* send() {
       yield 1;
@@ -155,6 +171,18 @@ describe('a job still completes', () => {
     };
     const { outcome } = await start(handler, { timeLimitMs: 1_000 }, handler);
     expect([(await outcome())?.state, charges]).toEqual(['completed', 1]);
+  });
+
+  it('if the handler has caught the error of a transaction with tx.done', async () => {
+    const { outcome } = await start((job, { worker }) =>
+      worker.collections
+        .transaction((tx) => {
+          tx.done(job);
+          throw new Error('no stock');
+        })
+        .catch(() => 'first'),
+    );
+    expect(await outcome()).toMatchObject(once);
   });
 
   it('if the signal never aborts', async () => {

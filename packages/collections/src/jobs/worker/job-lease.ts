@@ -71,6 +71,8 @@ export class JobLease {
   hasReportedInterruption = false;
   /** Sends the outcome that the handler has chosen, by `done`, `retry` or `giveBack`. */
   chosenOutcome: (() => Promise<void>) | null = null;
+  /** The running transactions that have called `tx.done` with the job. */
+  readonly transactions = new Set<Promise<void>>();
   readonly #shutdown: Shutdown;
   readonly #checkSubject: () => void;
   readonly #cancellations: Cancellations;

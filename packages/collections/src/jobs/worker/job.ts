@@ -305,6 +305,14 @@ export class Job<V> {
     return this.#lease.completion(result);
   }
 
+  /** @internal `tx.done` passes the end of its transaction, which the worker must not overtake. */
+  followTransaction(ended: Promise<void>): void {
+    const { transactions } = this.#lease;
+    const remove = (): void => void transactions.delete(ended);
+    transactions.add(ended);
+    ended.then(remove, remove);
+  }
+
   /** @internal `tx.done` calls this when its transaction was applied. */
   endedElsewhere(): void {
     this.#lease.endedElsewhere();

@@ -303,6 +303,7 @@ export class Worker<V> {
     const attempt = (): unknown => limit(run);
     try {
       const result = await (this.#tracing === null ? attempt() : this.#tracing.during(job, lease, attempt));
+      if (lease.transactions.size > 0) await limit(() => Promise.all(lease.transactions));
       if (lease.steps?.hasForgotten) await limit(() => lease.steps?.awaitForgotten());
       if (isGenerator(result))
         throw new TypeError(`the handler has returned a generator, ${GENERATOR_ADVICE}`);
