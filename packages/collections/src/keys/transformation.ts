@@ -50,6 +50,18 @@ export function hasAddedTime({ input, output }: Transformation): boolean {
   );
 }
 
+/** Returns a copy of the value in which all times are earlier. */
+export function withEarlierTimes(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withEarlierTimes);
+  if (hasFields(value))
+    return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, withEarlierTimes(each)]));
+  const time = timeOf(value);
+  if (time === null) return value;
+  if (typeof value === 'number') return value - 1_000;
+  const earlier = new Date(time - 1_000);
+  return value instanceof Date ? earlier : earlier.toJSON();
+}
+
 /** Returns the path of a field that the schema has transformed for the second time, or null. */
 export function findSecondTransformation(
   { input, output, again }: Transformation,

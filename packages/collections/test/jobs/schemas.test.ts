@@ -29,6 +29,9 @@ const escapeHtml: Validate = (value) => ({
 const stampAt =
   (at: number): Validate =>
   (value) => ({ value: { ...(value as Fields), at } });
+const defaultAt =
+  (at: unknown): Validate =>
+  (value) => ({ value: { at, ...(value as Fields) } });
 const NOW = 1_800_000_000_000;
 
 /** Release 0.9.0 stores the output of any schema, and marks it as checked. */
@@ -84,6 +87,9 @@ describe("a worker's schema", () => {
     ['trusted', escapeHtml, escapeHtml, '<', ['&lt;'], []],
     ['trusted', toSeconds, toSeconds, 5_000, [5], []],
     ['trusted', stampAt(NOW), stampAt(NOW + 9), {}, [{ at: NOW }], []],
+    ['trusted', defaultAt(NOW), defaultAt(NOW + 9), {}, [{ at: NOW }], []],
+    ['trusted', defaultAt(NOW), needsName, {}, [], [{ at: NOW }]],
+    ['trusted', defaultAt('2027-01-10T08:00:00Z'), needsName, {}, [], [{ at: '2027-01-10T08:00:00Z' }]],
     ['ticket', null, parse, '5', [5], []],
     ['ticket', anything, toCents, '5', [], ['5']],
     ['ticket', toCents, toCents, 5, [500], []],

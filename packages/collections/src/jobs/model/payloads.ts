@@ -5,9 +5,9 @@
 import { SmaltiError } from '@smalti/core';
 import type { JobOrigin } from '@smalti/keyspace/internal/wire';
 import { subjectGuard } from '../../calls/results.ts';
-import { allResolved, whenResolved } from '../../calls/when-resolved.ts';
+import { allResolved, orElse, whenResolved } from '../../calls/when-resolved.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { hasAddedTime, isStable, type Transformation } from '../../keys/transformation.ts';
+import { hasAddedTime, isStable, type Transformation, withEarlierTimes } from '../../keys/transformation.ts';
 import type { Values } from '../../keys/values.ts';
 
 /** The stored values of one put. They share one origin, because the put has one trace context. */
@@ -26,19 +26,33 @@ export function toPayloads<V>(
     return whenResolved(values.allToStored(given), (payloads): Payloads => ({ payloads, origin: 'raw' }));
   return whenResolved(
     allResolved(given, (value) => values.transform(value)),
-    (results) => {
-      const payloads = results.map(({ output }) => output.stored);
-      if (results.every((each) => mayRunAgain(at, each))) return { payloads, origin: 'raw' };
-      if (!at.client.hasTicket) return { payloads, origin: 'checked' };
-      const inputs = allResolved(results, (each) => storedInputOf(at, values, each));
-      return whenResolved(inputs, (stored): Payloads => ({ payloads: stored, origin: 'deferred' }));
-    },
+    (results) =>
+      whenResolved(
+        allResolved(results, (each) => mayRunAgain(at, values, each)),
+        (verdicts) => {
+          const payloads = results.map(({ output }) => output.stored);
+          if (!verdicts.includes(false)) return { payloads, origin: 'raw' };
+          if (!at.client.hasTicket) return { payloads, origin: 'checked' };
+          const inputs = allResolved(results, (each) => storedInputOf(at, values, each));
+          return whenResolved(inputs, (stored): Payloads => ({ payloads: stored, origin: 'deferred' }));
+        },
+      ),
   );
 }
 
 /** Returns true if the output can serve as the input of a worker. A ticket holder's clock is not trusted. */
-export function mayRunAgain({ client }: StoredKey, result: Transformation): boolean {
-  return isStable(result) && (client.hasTicket === true || !hasAddedTime(result));
+export function mayRunAgain<V>(
+  { client }: StoredKey,
+  values: Values<V>,
+  result: Transformation,
+): boolean | Promise<boolean> {
+  if (!isStable(result)) return false;
+  if (client.hasTicket === true || !hasAddedTime(result)) return true;
+  // A default keeps an earlier time, whereas a stamp would give the job the time of its start.
+  return orElse(() => {
+    const earlier = values.encoded(withEarlierTimes(result.output.value) as V);
+    return whenResolved(values.tryTransform(earlier), (output) => output === earlier);
+  }, false);
 }
 
 /**

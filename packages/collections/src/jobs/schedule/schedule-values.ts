@@ -85,5 +85,8 @@ function choose<V>(
       storedInputOf(at, values, result),
       (payload): ScheduleValue => ({ payload, origin: 'raw' }),
     );
-  return { payload: result.output.stored, origin: mayRunAgain(at, result) ? 'raw' : 'checked' };
+  return whenResolved(
+    mayRunAgain(at, values, result),
+    (isInput): ScheduleValue => ({ payload: result.output.stored, origin: isInput ? 'raw' : 'checked' }),
+  );
 }
