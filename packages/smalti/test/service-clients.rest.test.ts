@@ -312,14 +312,18 @@ describe('a client of the former machine', () => {
   });
 
   it("waits while the node does not know the group's version, and then has its caller", async () => {
-    const commands = { whoAmI: (_: unknown, _input: undefined, { caller }: { caller: string | null }) => caller };
+    const commands = {
+      whoAmI: (_: unknown, _input: undefined, { caller }: { caller: string | null }) => caller,
+    };
     const switched = defineService({ name, version: 2, logWritesSince: 2, state: {}, commands });
     const replica = switched();
     const { connect, node } = await serve(() => replica);
     const client = await connect({ command: ['whoAmI'] });
     const group = withInternals(node.group);
     const status = { ...group.briefStatus(), machineVersion: { inForce: 1, isSettled: false } };
-    const logsWrites = vi.spyOn(serviceOf(replica) ?? expect.unreachable(), 'logsWrites', 'get').mockReturnValue(false);
+    const logsWrites = vi
+      .spyOn(serviceOf(replica) ?? expect.unreachable(), 'logsWrites', 'get')
+      .mockReturnValue(false);
     const briefStatus = vi.spyOn(group, 'briefStatus').mockReturnValue(status);
     const call = (client.commands as unknown as { whoAmI(): Promise<string> }).whoAmI();
     await vi.waitFor(() => expect(logsWrites.mock.calls.length).toBeGreaterThan(3), 10_000);

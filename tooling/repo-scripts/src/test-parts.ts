@@ -30,6 +30,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'defined-machine',
       'hand-written-machine',
       'deploys',
+      'edited-replays',
       'empty-starts',
       'job-model',
       'replacements',

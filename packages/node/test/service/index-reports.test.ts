@@ -18,7 +18,7 @@ const READY: IndexStatus = {
 
 it.each<[Partial<IndexStatus>, RegExp]>([
   [{ state: 'pending', isDeclaredUnique: true }, /waits for a leader.*finish the deploy/],
-  [{ state: 'stale' }, /needs a rebuild.*make an upgraded node the leader/],
+  [{ state: 'stale' }, /needs a rebuild.*wait for the leader/],
   [{ state: 'building' }, /is being built: wait/],
   [{ state: 'building', obstacle: { kind: 'memory', key: 'a' } }, /out of memory.*--max-memory/],
   [{ state: 'building', obstacle: { kind: 'size', key: 'a' } }, /the row "a" does not fit.*shorten/],

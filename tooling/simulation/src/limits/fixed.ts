@@ -23,6 +23,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/command-envelope',
     'core/frame',
     'raft/skip',
+    'raft/state-digests',
     'core/configuration',
     'core-internal/machine-version',
     'core/link-pulses',
@@ -149,6 +150,9 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'snapshot-sync/peer-leases:MAX_LEASES',
     'sync-kit/async-session',
     'log-replay/entry-server:MAX_READS',
+  ],
+  'decides only how much of a replay is compared, and the scenario of edited replays relies on it': [
+    'raft/replay-check',
   ],
   'protects a directory: with fewer generations an older copy would pass for the newest': [
     'raft/generation-record',

@@ -1,5 +1,5 @@
 import type { Occurrence } from '@smalti/keyspace/internal/wire';
-import { dateOfTemporal, type Time } from '../../calls/durations.ts';
+import { dateOfTemporal, millisecondsOf, type Time } from '../../calls/durations.ts';
 import { badOption, readOptions, toDuration, wholeNumber } from '../../calls/option-checks.ts';
 import { parseRunAt } from '../model/put.ts';
 import type { Occurrences } from './calendar.ts';
@@ -38,13 +38,16 @@ export function parseInterval(where: string, given: string | Interval): Interval
   if (typeof given !== 'object' || given === null)
     throw badOption(where, 'the expression', given, "a string, such as '0 3 * * *', or { everyMs, startAt }");
   const read = readOptions(`${where}: the interval`, given, { everyMs: true, startAt: true });
+  // This comes first, because the advice for a timestamp names durations that no interval may have.
+  const givenMs = millisecondsOf(read.everyMs);
+  if (typeof givenMs === 'number' && givenMs > MAX_EVERY_MS)
+    throw badOption(where, 'everyMs', read.everyMs, 'at most 3,650 days');
   const everyMs = wholeNumber(
     where,
     'everyMs',
     Math.ceil(toDuration(where, 'everyMs', read.everyMs)),
     MIN_EVERY_MS,
   );
-  if (everyMs > MAX_EVERY_MS) throw badOption(where, 'everyMs', everyMs, 'at most 3,650 days');
   return { everyMs, startAt: read.startAt === undefined ? null : parseStart(where, read.startAt, 'startAt') };
 }
 
