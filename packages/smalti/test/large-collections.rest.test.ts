@@ -60,7 +60,7 @@ it('iterates over a set, a vec and a priority queue as they were at the call', a
   expect(entries.map(({ key }) => key)).toEqual(names);
 });
 
-it('gives watchers a large content as it was at one moment, read once, and then the later changes', async () => {
+it('gives each watcher its own copy of a large content as it was at one moment, and then the later changes', async () => {
   const map = smalti.map<number>('watched');
   await map.extend(names.map((name) => [name, 1]));
   const watchers = [map.watch({ from: 0 }), map.watch({ from: 0 })];
@@ -69,12 +69,14 @@ it('gives watchers a large content as it was at one moment, read once, and then 
     watchers[1]?.next(),
     map.set('late', 2),
   ]);
-  expect(first?.value).toMatchObject({ type: 'lagged', state: new Map(names.map((name) => [name, 1])) });
-  expect(second?.value).toBe(first?.value);
-  for (const each of watchers) {
-    expect((await each.next()).value).toMatchObject({ type: 'set', key: 'late', at });
-    await each.return?.();
-  }
+  const content = new Map(names.map((name) => [name, 1]));
+  expect(first?.value).toMatchObject({ type: 'lagged', state: content });
+  expect((await watchers[0]?.next())?.value).toMatchObject({ type: 'set', key: 'late', at });
+  // Contents are read in turn, so the second one may have the write.
+  const { at: readAt } = second?.value ?? expect.unreachable();
+  expect(second?.value).toMatchObject({ state: readAt < at ? content : new Map(content).set('late', 2) });
+  if (readAt < at) expect((await watchers[1]?.next())?.value).toMatchObject({ key: 'late', at });
+  for (const each of watchers) await each.return?.();
 });
 
 it('finds a value, and a difference between sets, beyond the first page', async () => {

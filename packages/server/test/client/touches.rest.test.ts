@@ -27,16 +27,16 @@ const RIGHTS: Readonly<Record<string, readonly ('read' | 'write')[]>> = {
   ),
   ...Object.fromEntries(['change', 'put', 'remove', 'expire'].map((name) => [name, ['write']])),
   ...Object.fromEntries(
-    ['number', 'time', 'version', 'index', 'mayAnswer', 'mayLook'].map((name) => [name, []]),
+    ['number', 'time', 'version', 'activation', 'index', 'mayAnswer', 'mayLook'].map((name) => [name, []]),
   ),
   rename: ['write', 'write'],
   copy: ['read', 'write'],
 };
 /**
  * The system keys of the fencing token counter, the guards (change detectors for watched keys), the calendar,
- * and the indexes of alarms and stored schedules. No result shows their data.
+ * the indexes of alarms and stored schedules, and the last holders of locks. No result shows their data.
  */
-const SHARED_SYSTEM_KEYS = ['t', 'w', CALENDAR_KEY, '#alarms', '#schedules', '#schedulesweep'];
+const SHARED_SYSTEM_KEYS = ['t', 'w', CALENDAR_KEY, '#alarms', '#schedules', '#schedulesweep', '#last-holders'];
 
 function recording(database: Database, uses: Use[], isSystem = false): Database {
   return new Proxy(database, {
