@@ -214,6 +214,7 @@ describe('a stored schedule', () => {
       [{ expression: undefined }, 'the expression is undefined'],
       [{ expression: { everyMs: 999 } }, 'everyMs is 999'],
       [{ expression: { everyMs: MIDNIGHT } }, 'at most 3,650 days'],
+      [{ expression: { everyMs: '400000000000' } }, 'at most 3,650 days'],
       [{ expression: { every: DAY } }, 'did you mean everyMs?'],
       [{ expression: { everyMs: DAY, startAt: 'soon' } }, 'startAt is the string soon'],
       [{ expression: { everyMs: DAY, startAt: new Date(-1) } }, 'in 1970 or later'],

@@ -112,6 +112,15 @@ const TWICE_ADVICE = {
   queue: "pass a new object that holds the schema's input",
 };
 
+/** The number of characters that an edited text must keep of the start or the end of the original. */
+const KEPT_TEXT_LENGTH = 4;
+
+/** Returns true if `text` seems to be made from `before`: it is a part of it, or has its start or its end. */
+function isEditOf(text: string, before: string): boolean {
+  const ends = [before.slice(0, KEPT_TEXT_LENGTH), before.slice(-KEPT_TEXT_LENGTH)];
+  return before !== '' && (before.includes(text) || ends.some((end) => text.includes(end)));
+}
+
 /** The collection, queue or topic that has the values. A topic has no key. */
 type Owner = Pick<StoredKey, 'client' | 'where'> & { readonly key?: string };
 /** The key of an entry, the index of an item, or the id of a job. */
@@ -175,9 +184,7 @@ export class Values<V> {
     if (before === undefined) return this.toStored(value);
     // An object or a text may be replaced by a fresh input, but a number is read to compute the next one.
     const isDerived =
-      typeof before === 'string'
-        ? before !== '' && String(value).includes(before)
-        : typeof before !== 'object';
+      typeof before === 'string' ? isEditOf(String(value), before) : typeof before !== 'object';
     return this.toStored(value, { value: before, isDerived });
   }
 

@@ -128,13 +128,18 @@ describe.each([false, true])(
       await expect(add).rejects.toMatchObject(TWICE);
     });
 
-    it('is refused as a text in a transaction only if it contains the stored text', async () => {
+    it('is refused as a text in a transaction only if it is an edit of the stored text', async () => {
       const smalti = setUp().collections;
       const cell = smalti.cell('c', { schema: schemaOf((text: string) => `hash(${text})`, isAsync) });
       const replace = (next: (old?: string) => string) =>
         smalti.transaction(async (tx) => tx.on(cell).set(next(await tx.on(cell).get())));
       await cell.set('old');
-      await expect(replace((old) => `${old}!`)).rejects.toMatchObject(TWICE);
+      for (const edit of [
+        (old = '') => `${old}!`,
+        (old = '') => old.slice(2, 6),
+        (old = '') => old.replace('l', 'x'),
+      ])
+        await expect(replace(edit)).rejects.toMatchObject(TWICE);
       await replace(() => 'new');
       expect(await cell.get()).toBe('hash(new)');
     });

@@ -36,7 +36,15 @@ const RIGHTS: Readonly<Record<string, readonly ('read' | 'write')[]>> = {
  * The system keys of the fencing token counter, the guards (change detectors for watched keys), the calendar,
  * the indexes of alarms and stored schedules, and the last holders of locks. No result shows their data.
  */
-const SHARED_SYSTEM_KEYS = ['t', 'w', CALENDAR_KEY, '#alarms', '#schedules', '#schedulesweep', '#last-holders'];
+const SHARED_SYSTEM_KEYS = [
+  't',
+  'w',
+  CALENDAR_KEY,
+  '#alarms',
+  '#schedules',
+  '#schedulesweep',
+  '#last-holders',
+];
 
 function recording(database: Database, uses: Use[], isSystem = false): Database {
   return new Proxy(database, {

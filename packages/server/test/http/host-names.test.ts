@@ -119,7 +119,8 @@ describe('a node that allows anonymous clients', () => {
     expect(access.servesWebSocket(headers)).toBe(isServed);
   });
 
-  // A page sends no Origin in a read from its own origin, and nginx by default sends only the upstream's name.
+  // A page sends no Origin in a read from its own origin, and nginx by default sends only the upstream's
+  // name.
   it.each(['GET', 'PUT'])('refuses a %s under a private name', async (method) => {
     const { ask } = await serve(access);
     expect((await ask(method, '/kv/a', { host: 'smalti:9' })).statusCode).toBe(403);

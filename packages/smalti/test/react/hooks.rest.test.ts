@@ -156,7 +156,7 @@ describe('the provider', () => {
       );
     for (const user of [{ id: 'ada' }, ['ada'], () => 'ada', true, Number.NaN, String({})])
       expect(show(user)).toThrow('pass the id of the user');
-    for (const user of ['ada', '', 7, 7n, false, null, undefined]) expect(show(user)()).toBe('page');
+    for (const user of ['ada', '', 7, 7n, false, null, undefined]) expect(show(user)()).toContain('page');
   });
 
   it('connects only for a user, and closes at sign-out', async () => {

@@ -410,7 +410,10 @@ export class WorkQueue<V, R = unknown> {
     return configure(this.#storedKey, [configureCommand(this.#storedKey, {}, false)], options);
   }
 
-  /** Stores the settings that are given, for all processes. `false` removes a limit. Null is refused, except as `rateLimit`. */
+  /**
+   * Stores the settings that are given, for all processes. `false` removes a limit. Null is refused, except
+   * as `rateLimit`.
+   */
   async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
     const read = this.#storedKey.options(settings, { ...QUEUE_LIMIT_OPTIONS, events: true });
     const { events, keyConcurrency, rateLimit, ...removable } = { ...settings };

@@ -40,7 +40,7 @@ export function parseInterval(where: string, given: string | Interval): Interval
   const read = readOptions(`${where}: the interval`, given, { everyMs: true, startAt: true });
   // This comes first, because the advice for a timestamp names durations that no interval may have.
   const givenMs = millisecondsOf(read.everyMs);
-  if (typeof givenMs === 'number' && givenMs > MAX_EVERY_MS)
+  if (['number', 'string'].includes(typeof givenMs) && Number(givenMs) > MAX_EVERY_MS)
     throw badOption(where, 'everyMs', read.everyMs, 'at most 3,650 days');
   const everyMs = wholeNumber(
     where,
