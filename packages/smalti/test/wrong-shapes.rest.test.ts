@@ -55,7 +55,7 @@ function createObjects(smalti: Collections) {
 }
 
 interface Objects extends ReturnType<typeof createObjects> {
-  readonly job: Job<string>;
+  readonly job: Omit<Job<string>, 'followTransaction'>;
   readonly tx: Transaction;
   readonly member: Omit<Smalti, keyof Collections>;
   readonly client: Omit<SmaltiClient, keyof Collections>;

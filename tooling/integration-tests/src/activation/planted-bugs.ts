@@ -46,11 +46,11 @@ export const BUGS: readonly Bug[] = [
   }),
   ...bugsFor(
     scenario('a leader logs the base activation before its first command, although a member is absent'),
-    /without an activation|wrong activation|did not/,
+    /wrong activation/,
     {
       'base-activation-waits-for-members': {
         what: 'A leader logs no activation while a member is absent',
-        marks: { 'base-activation': 'false' },
+        marks: { 'base-activation': '6' },
       },
     },
   ),
