@@ -103,6 +103,12 @@ export function decodePlaced({ results, index, term }: Answer): Placed {
   return { result: kvResults.decode(results[0] ?? NO_BYTES), at: { index, term } as Placed['at'] };
 }
 
+/** Returns null if the node does not list the changed jobs. */
+function decodeChangedIds({ results: [, list] }: Answer): readonly string[] | null {
+  const result = list && kvResults.decode(list);
+  return result?.kind === 'values' ? (result.values as readonly string[]) : null;
+}
+
 function decodeConditions({ conditions }: Answer): readonly KvCondition[] {
   return conditions.length === 0 ? [] : (decodePlain(conditions) as KvCondition[]);
 }
@@ -149,6 +155,7 @@ function observe({ subscriptions }: Connection, query: ObservedQuery): Observati
   let demand: number | null = null;
   /** The placeholder `OK` ends a worker's turn, and the node then waits for a new demand. */
   let hasTurnEnded = false;
+  const changedIds = new Set<string>();
   const id = subscriptions.add({
     request: () => ({ observe: encode(query) }),
     requested(id) {
@@ -156,6 +163,8 @@ function observe({ subscriptions }: Connection, query: ObservedQuery): Observati
     },
     receive({ answer }) {
       if (answer != null) current = decodePlaced(answer).result;
+      if (answer != null && query.op === 'getjobs')
+        for (const id of decodeChangedIds(answer) ?? query.ids) changedIds.add(id);
       hasTurnEnded ||= current?.kind === OK.kind;
       changed.notify();
     },
@@ -170,6 +179,7 @@ function observe({ subscriptions }: Connection, query: ObservedQuery): Observati
       return current;
     },
     changed: changed.listen,
+    changedIds,
     demand(jobs) {
       if (jobs === demand && (jobs === 0 || !hasTurnEnded)) return;
       demand = jobs;

@@ -6,7 +6,7 @@
 export { onAbort } from '@smalti/core';
 export type { TopicListener, TopicPort } from './backend/keyspace-client.ts';
 export { BARRIER, conditionsOn, LocalFeed, workersIn } from './backend/local-view.ts';
-export type { ObservedQuery } from './backend/observer.ts';
+export { dueQuery, type ObservedQuery } from './backend/observer.ts';
 export { Observers, observedKeys } from './backend/observers.ts';
 export type * from './backend/state-view.ts';
 export {

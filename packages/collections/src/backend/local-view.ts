@@ -5,7 +5,7 @@ import { pickCallOptions, type ReadOptions } from '../calls/call-options.ts';
 import type { Checked } from '../calls/option-checks.ts';
 import { type Listen, Notifier, untilAnswered } from '../waiting/deadline.ts';
 import type { KeyspaceClient } from './keyspace-client.ts';
-import type { ObservedQuery, Observer } from './observer.ts';
+import { dueQuery, type ObservedQuery, type Observer } from './observer.ts';
 import type {
   Backend,
   Feed,
@@ -102,8 +102,9 @@ class LocalView implements StateView {
     const changed = new Notifier();
     let observer: Observer | null = client.observers.add(query, () => changed.notify());
     return {
-      current: () => observer?.placeholder() ?? client.peek(query),
+      current: () => observer?.placeholder() ?? client.peek(dueQuery(query, observer)),
       changed: changed.listen,
+      changedIds: observer.changedIds,
       demand: (jobs) => observer?.demand?.(jobs),
       close() {
         if (observer === null) return;

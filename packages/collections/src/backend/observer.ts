@@ -29,5 +29,13 @@ export interface Observer {
   placeholder(): KvResult | null;
   /** This has an effect only for the observer of a queue: see `Observation.demand`. */
   demand?(jobs: number): void;
+  /** Present only for the observer of certain jobs: see `Observation.changedIds`. */
+  readonly changedIds?: Set<string>;
   close(): void;
+}
+
+/** Returns the query whose result an observer receives. An observer of jobs gets only those that changed. */
+export function dueQuery(query: KvQuery, observer: Observer | null): KvQuery {
+  const ids = observer?.changedIds;
+  return ids !== undefined && query.op === 'getjobs' ? { ...query, ids: [...ids] } : query;
 }

@@ -1,11 +1,16 @@
 import type { Changes } from '@smalti/keyspace/internal/wire';
 import type { Observer } from './observer.ts';
 
+interface JobObserver {
+  readonly changedIds: Set<string>;
+  readonly wake: () => void;
+}
+
 /** The observers of some jobs of one queue. A change wakes only those whose jobs it concerns. */
 export class ResultLine {
   readonly #changes: Changes;
   readonly #keys: readonly string[];
-  readonly #wakesById = new Map<string, Set<() => void>>();
+  readonly #observersById = new Map<string, Set<JobObserver>>();
   #cursor: number;
 
   /**
@@ -18,21 +23,30 @@ export class ResultLine {
   }
 
   join(ids: readonly string[], wake: () => void): Observer {
-    const all = this.#wakesById;
-    for (const id of ids) all.set(id, (all.get(id) ?? new Set<() => void>()).add(wake));
+    const all = this.#observersById;
+    const observer = { changedIds: new Set(ids), wake };
+    for (const id of ids) all.set(id, (all.get(id) ?? new Set<JobObserver>()).add(observer));
     return {
+      changedIds: observer.changedIds,
       placeholder: () => null,
       close() {
-        for (const id of ids) if (all.get(id)?.delete(wake) && all.get(id)?.size === 0) all.delete(id);
+        for (const id of ids) if (all.get(id)?.delete(observer) && all.get(id)?.size === 0) all.delete(id);
       },
     };
   }
 
   /** Must be called after each change of the keys. */
   changed(): void {
-    const ids = this.#changedIds() ?? this.#wakesById.keys();
+    const ids = this.#changedIds() ?? this.#observersById.keys();
     this.#cursor = this.#changes.place;
-    for (const wake of new Set([...ids].flatMap((id) => [...(this.#wakesById.get(id) ?? [])]))) wake();
+    const woken = new Set<JobObserver>();
+    for (const id of ids) {
+      for (const observer of this.#observersById.get(id) ?? []) {
+        observer.changedIds.add(id);
+        woken.add(observer);
+      }
+    }
+    for (const { wake } of woken) wake();
   }
 
   /** Returns null if any job may have changed. */

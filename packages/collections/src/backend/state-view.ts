@@ -78,6 +78,11 @@ export interface Observation {
   current(): KvResult | undefined;
   readonly changed: Listen;
   /**
+   * For a `getjobs` query, the ids of the jobs that may have changed since the observer last cleared this
+   * set. It starts with all of them. {@link current} may leave out any job.
+   */
+  readonly changedIds?: Set<string> | undefined;
+  /**
    * States for how many jobs the observer of a queue waits. From the first call on, the observer sees ready
    * jobs only in its turn. It must repeat its demand before each wait for {@link changed}, and state 0 once
    * it has got jobs or stops waiting.

@@ -11,6 +11,7 @@ import {
 } from '@smalti/client/internal';
 import {
   conditionsOn,
+  dueQuery,
   type FeedStart,
   LocalFeed,
   observedKeys,
@@ -276,11 +277,16 @@ export class ClientViews {
         poll: () => {
           if (!isDue || !this.#outbox.allowsReply(0)) return false;
           this.checkWork(query);
-          const state = observer.placeholder() ?? this.#query(query);
+          const state = observer.placeholder() ?? this.#query(dueQuery(query, observer));
           if (!this.#outbox.postponed.fits(state)) return false;
           isDue = false;
-          const result = encodeKvResult(state);
-          this.#outbox.send({ id, answer: { results: [result] } }, result.length);
+          const results = [encodeKvResult(state)];
+          const { changedIds } = observer;
+          if (changedIds !== undefined)
+            results.push(encodeKvResult({ kind: 'values', values: [...changedIds] }));
+          changedIds?.clear();
+          const size = results.reduce((sum, { length }) => sum + length, 0);
+          this.#outbox.send({ id, answer: { results } }, size);
           return false;
         },
         demand(jobs) {

@@ -17,17 +17,8 @@ export interface ResultOptions extends CallOptions {
   readonly onProgress?: (progress: unknown) => void;
 }
 
+/** With the longest name of a queue, this many ids also fit into a subscription. */
 const IDS_PER_QUERY = 1_000;
-/**
- * A process that awaits up to this many jobs observes those jobs. Any other observes the whole queue, because
- * it would have to replace its observation too often.
- */
-const MAX_OBSERVED_IDS = 4;
-/**
- * Every observed change makes this process look up all awaited jobs. To limit the load, the process then
- * pauses. The pause in milliseconds is the number of jobs divided by this constant.
- */
-const IDS_PER_PAUSE_MS = 50;
 
 /** The fields of a job whose changes concern its waiters. A debounced put can change `keepsResult`. */
 const WATCHED_FIELDS = ['state', 'progress', 'keepsResult'] as const;
@@ -38,20 +29,30 @@ interface Waiter {
   /** Null if the job was not found, and undefined before the first lookup. */
   view?: JobView | null;
   failure?: unknown;
+  observed?: ObservedJobs;
+}
+
+/** An observation, and the waiters whose jobs it covers. */
+interface ObservedJobs {
+  readonly observation: Observation;
+  readonly waiters: Set<Waiter>;
 }
 
 /**
- * The calls in one process that await job results from one queue. They share one subscription to the queue's
- * changes, and their jobs are looked up in batches.
+ * The calls in one process that await job results from one queue. They share a few observations of their jobs,
+ * and the jobs that have changed are looked up in batches.
  */
 export class ResultWaiters {
   readonly #storedKey: StoredKey;
   readonly #onEmpty: () => void;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waitersById = new Map<string, Set<Waiter>>();
+  readonly #unobserved = new Set<Waiter>();
+  /** The waiters whose jobs must be looked up. */
+  readonly #stale = new Set<Waiter>();
+  readonly #observed = new Set<ObservedJobs>();
+  /** The observations with changes that the waiters have not seen. */
+  readonly #changed = new Set<ObservedJobs>();
   readonly #wakeUp = new Notifier();
-  /** `ids` is empty for an observation of the whole queue. */
-  #observed: { readonly ids: readonly string[]; readonly observation: Observation } | null = null;
-  #isStale = false;
   #isFollowing = false;
 
   constructor(at: StoredKey, emptied: () => void) {
@@ -67,8 +68,9 @@ export class ResultWaiters {
       (ms) => `${job} has not ended within ${ms} ms`,
     );
     const waiter: Waiter = { id, changed: new Notifier() };
-    this.#waiters.add(waiter);
-    this.#markStale();
+    this.#waitersById.set(id, (this.#waitersById.get(id) ?? new Set<Waiter>()).add(waiter));
+    this.#unobserved.add(waiter);
+    this.#markStale([waiter]);
     if (!this.#isFollowing) void this.#followQueue();
     try {
       for (let progress: string | undefined; ;) {
@@ -85,102 +87,164 @@ export class ResultWaiters {
         });
       }
     } finally {
-      this.#waiters.delete(waiter);
-      this.#wakeUp.notify();
+      this.#remove(waiter);
     }
   }
 
-  #markStale(): void {
-    this.#isStale = true;
+  #remove(waiter: Waiter): void {
+    const { id, observed } = waiter;
+    const others = this.#waitersById.get(id);
+    if (others?.delete(waiter) && others.size === 0) this.#waitersById.delete(id);
+    this.#unobserved.delete(waiter);
+    this.#stale.delete(waiter);
+    if (observed?.waiters.delete(waiter) && observed.waiters.size === 0) this.#close(observed);
     this.#wakeUp.notify();
   }
 
-  /**
-   * Subscribes to the queue's changes before the first lookup, so that no change is missed between the two.
-   * It never rejects.
-   */
+  #allWaiters(): Waiter[] {
+    return [...this.#waitersById.values()].flatMap((waiters) => [...waiters]);
+  }
+
+  #markStale(waiters: Iterable<Waiter>): void {
+    for (const waiter of waiters) if (this.#waitersById.get(waiter.id)?.has(waiter)) this.#stale.add(waiter);
+    this.#wakeUp.notify();
+  }
+
+  /** Observes each job before its first lookup, so that no change is missed between the two. It never rejects. */
   async #followQueue(): Promise<void> {
     const { client } = this.#storedKey;
     this.#isFollowing = true;
-    const unlisten = abortEvent(client.ended)(() => this.#markStale());
+    const unlisten = abortEvent(client.ended)(() => this.#markStale(this.#allWaiters()));
+    const isDue = (): boolean => this.#stale.size + this.#changed.size > 0 || this.#waitersById.size === 0;
     try {
       // The calls that begin together share the first observation and lookup.
       await Promise.resolve();
-      while (this.#waiters.size > 0) {
-        const observed = this.#observe().current();
-        this.#isStale = false;
-        const pauseMs = await this.#refreshWaiters(observed === undefined ? [] : parseJobPage(observed).jobs);
-        if (pauseMs >= 1) await waitForAny(client.clock, pauseMs, abortEvent(client.ended));
-        await this.#wakeUp.until(client.clock, () => this.#isStale || this.#waiters.size === 0);
+      while (this.#waitersById.size > 0) {
+        if (this.#unobserved.size > 0) this.#observeNewWaiters();
+        for (const observed of this.#changed) this.#readChanges(observed);
+        if (!(await this.#lookUpStale()))
+          await waitForAny(client.clock, RESEND_DELAY_MS, abortEvent(client.ended));
+        await this.#wakeUp.until(client.clock, isDue);
       }
     } catch (error) {
-      for (const waiter of this.#waiters) {
-        waiter.failure = error;
-        waiter.changed.notify();
-      }
+      failWaiters(this.#allWaiters(), error);
     }
     unlisten();
-    this.#observed?.observation.close();
+    for (const observed of this.#observed) this.#close(observed);
     this.#onEmpty();
   }
 
-  /** Returns an observation that covers all awaited jobs. */
-  #observe(): Observation {
+  /**
+   * An observation cannot grow, so the new one replaces those that are not much larger. Their number then
+   * grows with the logarithm of the waiters, and so does the number of times that an id is sent.
+   */
+  #observeNewWaiters(): void {
     const { client, key: name } = this.#storedKey;
-    const before = this.#observed;
-    if (before?.ids.length === 0) return before.observation;
-    const ids = this.#waiters.size > MAX_OBSERVED_IDS ? [] : Array.from(this.#waiters, ({ id }) => id);
-    if (ids.length > 0 && before !== null && ids.every((id) => before.ids.includes(id)))
-      return before.observation;
-    before?.observation.close();
-    const observation = viewOf(client).observe({ op: 'getjobs', name, ids, values: false });
-    observation.changed(() => this.#markStale());
-    this.#observed = { ids, observation };
-    return observation;
+    const view = viewOf(client);
+    const waiters = [...this.#unobserved];
+    this.#unobserved.clear();
+    for (const observed of [...this.#observed].sort((a, b) => a.waiters.size - b.waiters.size)) {
+      const { size } = observed.waiters;
+      if (2 * size > IDS_PER_QUERY || (size > 2 * waiters.length && view.isCrowded?.() !== true)) break;
+      waiters.push(...observed.waiters);
+      this.#close(observed);
+    }
+    for (let from = 0; from < waiters.length; from += IDS_PER_QUERY) {
+      const covered = waiters.slice(from, from + IDS_PER_QUERY);
+      const observation = view.observe({ op: 'getjobs', name, ids: idsOf(covered), values: false });
+      const observed = { observation, waiters: new Set(covered) };
+      for (const waiter of covered) waiter.observed = observed;
+      this.#observed.add(observed);
+      this.#changed.add(observed);
+      observation.changed(() => {
+        this.#changed.add(observed);
+        this.#wakeUp.notify();
+      });
+    }
+  }
+
+  #close(observed: ObservedJobs): void {
+    if (this.#observed.delete(observed)) observed.observation.close();
+    this.#changed.delete(observed);
   }
 
   /**
-   * Updates all waiters, and returns how long to pause afterwards.
-   * @param observed may be stale, but a completed job stays completed, and needs no lookup.
+   * The observed views may be stale, so a waiter gets only that of a completed job, which stays completed. If
+   * a view shows nothing new, a later change will be reported too. All other changed jobs need a lookup.
+   */
+  #readChanges(observed: ObservedJobs): void {
+    const { observation } = observed;
+    this.#changed.delete(observed);
+    let views: Map<string, JobView>;
+    try {
+      const result = observation.current();
+      views = viewsById(result === undefined ? [] : parseJobPage(result).jobs);
+    } catch (error) {
+      failWaiters(observed.waiters, error);
+      return;
+    }
+    for (const id of observation.changedIds ?? []) {
+      const view = views.get(id);
+      for (const waiter of this.#waitersById.get(id) ?? []) {
+        if (view?.state === 'completed') {
+          updateWaiter(waiter, view);
+          this.#stale.delete(waiter);
+        } else if (view === undefined || differs(view, waiter)) this.#stale.add(waiter);
+      }
+    }
+    observation.changedIds?.clear();
+  }
+
+  /**
+   * Returns false if the lookup has failed, and must be repeated.
    * @throws any error that retrying would not fix.
    */
-  async #refreshWaiters(observed: readonly JobView[]): Promise<number> {
-    const waiters: Waiter[] = [];
-    for (const waiter of this.#waiters) {
-      const view = observed.find(({ id, state }) => id === waiter.id && state === 'completed');
-      if (view === undefined) waiters.push(waiter);
-      else updateWaiter(waiter, view);
-    }
+  async #lookUpStale(): Promise<boolean> {
+    const waiters = [...this.#stale];
+    this.#stale.clear();
     // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can
     // be weak, since they are at least as new as that lookup.
     let consistency: 'strong' | 'weak' = waiters.some(({ view }) => view === undefined) ? 'strong' : 'weak';
     try {
       for (let from = 0; from < waiters.length; consistency = 'weak') {
-        const ids = waiters.slice(from, from + IDS_PER_QUERY).map(({ id }) => id);
-        const query = {
-          op: 'getjobs',
-          name: this.#storedKey.key,
-          ids: [...new Set(ids)],
-          values: false,
-        } as const;
+        const asked = waiters.slice(from, from + IDS_PER_QUERY);
+        const query = { op: 'getjobs', name: this.#storedKey.key, ids: idsOf(asked), values: false } as const;
         const { jobs, next } = parseJobPage((await this.#storedKey.query(query, { consistency })).result);
-        const views = new Map(jobs.map((view) => [view.id, view]));
-        const end = from + (next === null ? ids.length : ids.indexOf(next));
-        for (const waiter of waiters.slice(from, end)) updateWaiter(waiter, views.get(waiter.id) ?? null);
-        from = end;
+        const views = viewsById(jobs);
+        const count = next === null ? asked.length : asked.findIndex(({ id }) => id === next);
+        for (const waiter of asked.slice(0, count)) updateWaiter(waiter, views.get(waiter.id) ?? null);
+        from += count;
       }
-      return this.#waiters.size / IDS_PER_PAUSE_MS;
+      return true;
     } catch (error) {
       if (isFinalError(error)) throw error;
-      this.#isStale = true;
-      return RESEND_DELAY_MS;
+      this.#markStale(waiters);
+      return false;
     }
   }
 }
 
+function idsOf(waiters: readonly Waiter[]): string[] {
+  return [...new Set(waiters.map(({ id }) => id))];
+}
+
+function viewsById(views: readonly JobView[]): Map<string, JobView> {
+  return new Map(views.map((view) => [view.id, view]));
+}
+
+function differs(view: JobView, { view: before }: Waiter): boolean {
+  return WATCHED_FIELDS.some((field) => view[field] !== before?.[field]);
+}
+
+function failWaiters(waiters: Iterable<Waiter>, error: unknown): void {
+  for (const waiter of waiters) {
+    waiter.failure = error;
+    waiter.changed.notify();
+  }
+}
+
 function updateWaiter(waiter: Waiter, view: JobView | null): void {
-  const { view: before } = waiter;
-  if (view !== null && WATCHED_FIELDS.every((field) => view[field] === before?.[field])) return;
+  if (view !== null && !differs(view, waiter)) return;
   waiter.view = view;
   waiter.changed.notify();
 }
