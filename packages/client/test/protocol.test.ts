@@ -124,6 +124,12 @@ it.each([
   expect(() => decodePlain(encodePlain(wrap(deepest)))).toThrow(/nested deeper/);
 });
 
+it('refuses a plain value whose objects would fill the heap', () => {
+  expect(decodePlain(encodePlain(Array(249_999).fill({})))).toHaveLength(249_999);
+  expect(() => decodePlain(encodePlain(Array(250_000).fill({})))).toThrow(/more than 250000 values/);
+  expect(() => decodePlain(encodePlain({ 1023: 0 }))).toThrow(DecodeError);
+});
+
 it('refuses an object that would set its own prototype', () => {
   expect(() => decodePlain(encodePlain(JSON.parse('{ "__proto__": { "op": "get" } }')))).toThrow(DecodeError);
 });

@@ -26,3 +26,9 @@ it('leaves bytes and instances of other classes as they are', () => {
   const { bytes, url } = deepFreeze({ bytes: Uint8Array.of(1), url: new URL('http://a/') });
   expect([Object.isFrozen(bytes), Object.isFrozen(url)]).toEqual([false, false]);
 });
+
+it('freezes a value of any depth', () => {
+  const innermost: unknown[] = [];
+  deepFreeze(Array.from({ length: 100_000 }).reduce((inner) => [inner], innermost));
+  expect(Object.isFrozen(innermost)).toBe(true);
+});

@@ -87,7 +87,7 @@ export { crc32OfLatin1 } from './codec/crc32.ts';
 export { hasHeadroom, prependHeader } from './codec/headroom.ts';
 export { brand } from './errors/brand.ts';
 export { unreachable, violated } from './errors/invariant.ts';
-export { messageOf } from './errors/smalti-error.ts';
+export { messageOf, OMISSION } from './errors/smalti-error.ts';
 export { BASE_ACTIVATION, NEWEST_ACTIVATION } from './formats/activation.ts';
 export {
   decodeConfiguration,

@@ -30,3 +30,12 @@ it('instanceof recognizes a DamagedChunk from a copy of core 0.1.7, whose brand 
   const released = { [Symbol.for('@smalti/DamagedPart')]: true };
   expect(released).toBeInstanceOf(DamagedChunk);
 });
+
+it('keeps the start and the end of a message that quotes a huge name, but all of a rejection', () => {
+  const name = 'n'.repeat(1_000_000);
+  const { message } = new SmaltiError('REJECTED', `map ${name}: too long`, {
+    cause: new RejectCommand('ERR'),
+  });
+  expect(message).toMatch(/^map n{396} \[… omitted …\] n{390}: too long$/);
+  expect(new SmaltiError('REJECTED', name, { cause: new RejectCommand('own', name) }).message).toBe(name);
+});

@@ -1,4 +1,5 @@
 import { DecodeError } from '@smalti/core';
+import { MAX_INPUT_VALUES, TOO_MANY_VALUES } from '@smalti/core-internal';
 import { fieldBytes, Latin1Reader, Latin1Writer, varintBytes } from '@smalti/keyspace/internal/wire';
 
 /*
@@ -22,7 +23,7 @@ const Tag = {
 const MAX_DEPTH = 8;
 /**
  * Bounds the memory of a decoded value. The node's own limit on the keys and members of one command is far
- * lower.
+ * lower. Lists and objects take the most memory, so they have the lower limit of an input's values.
  */
 const MAX_PARTS = 1_000_000;
 const MAX_NATURAL = 0xffff_ffff;
@@ -40,7 +41,7 @@ export function encodePlain(value: unknown): Uint8Array {
 /** @throws DecodeError */
 export function decodePlain(bytes: Uint8Array): unknown {
   const reader = new Latin1Reader(bytes);
-  const value = read(reader, { parts: MAX_PARTS }, 0);
+  const value = read(reader, { parts: MAX_PARTS, containers: MAX_INPUT_VALUES }, 0);
   reader.end();
   return value;
 }
@@ -88,10 +89,12 @@ function write(writer: Latin1Writer, value: unknown): void {
   }
 }
 
-function read(reader: Latin1Reader, left: { parts: number }, depth: number): unknown {
+function read(reader: Latin1Reader, left: { parts: number; containers: number }, depth: number): unknown {
   if (--left.parts < 0) throw new DecodeError(`a call has more than ${MAX_PARTS} parts`, 0);
   if (depth > MAX_DEPTH) throw new DecodeError(`a call is nested deeper than ${MAX_DEPTH} levels`, 0);
   const tag = reader.u8();
+  if ((tag === Tag.list || tag === Tag.object) && --left.containers < 0)
+    throw new DecodeError(TOO_MANY_VALUES, 0);
   switch (tag) {
     case Tag.text:
       return reader.word();
@@ -116,8 +119,9 @@ function read(reader: Latin1Reader, left: { parts: number }, depth: number): unk
       for (let count = reader.varint(); count > 0; count--) {
         const name = reader.word();
         // Reject these property names. With a `length` property, an object could pass for a string of any
-        // size in the keyspace's encoder.
-        if (name === '__proto__' || name === 'length') throw new DecodeError(`a field is named ${name}`, 0);
+        // size in the keyspace's encoder, and a number as a name can take kilobytes.
+        if (name === '__proto__' || name === 'length' || name < 'A')
+          throw new DecodeError(`a field is named ${name}`, 0);
         object[name] = read(reader, left, depth + 1);
       }
       return object;

@@ -5,8 +5,11 @@ import {
   checkedEncodingOf,
   describeJsonLoss,
   findJsonLoss,
+  isStackOverflow,
   JsonChange,
+  type JsonLoss,
   type OptionNames,
+  TOO_DEEP,
   tagOf,
 } from '@smalti/core-internal';
 import { dequal } from 'dequal';
@@ -248,13 +251,26 @@ export class Values<V> {
 
   #runSchema(value: V): string | Promise<string> {
     if (this.#schema === null) return this.#encodeForWrite(value);
-    const result = this.#schema['~standard'].validate(value);
+    const result = this.#validate(value);
     if (!(result instanceof Promise)) return this.#encodeForWrite(this.#unwrapValidation(result));
     const checkSubject = subjectGuard(this.#storedKey.client);
     return result.then((each) => {
       checkSubject();
       return this.#encodeForWrite(this.#unwrapValidation(each));
     });
+  }
+
+  /** A recursive schema overflows the stack before the codec can refuse a value that is too deep. */
+  #validate(value: V): SchemaResult<V> | Promise<SchemaResult<V>> {
+    const rethrow = (error: unknown): never => {
+      throw isStackOverflow(error) ? this.#encodingError(TOO_DEEP, error) : error;
+    };
+    try {
+      const result = this.#schema?.['~standard'].validate(value) ?? { value };
+      return result instanceof Promise ? result.catch(rethrow) : result;
+    } catch (error) {
+      return rethrow(error);
+    }
   }
 
   /**
@@ -265,7 +281,7 @@ export class Values<V> {
    * @throws SmaltiError `BAD_OPTION`
    */
   validated(value: V, advice = ''): V | Promise<V> {
-    const result = this.#schema?.['~standard'].validate(value) ?? { value };
+    const result = this.#validate(value);
     return result instanceof Promise
       ? result.then((each) => this.#unwrapValidation(each, advice))
       : this.#unwrapValidation(result, advice);
@@ -274,7 +290,7 @@ export class Values<V> {
   /** Returns true if the schema accepts `value` and leaves it as it is. */
   isFixedPoint(value: V): boolean | Promise<boolean> {
     const isSame = (result: SchemaResult<V>): boolean => !result.issues && dequal(result.value, value);
-    const result = this.#schema?.['~standard'].validate(value) ?? { value };
+    const result = this.#validate(value);
     return result instanceof Promise ? result.then(isSame) : isSame(result);
   }
 
@@ -346,7 +362,11 @@ export class Values<V> {
    * example by turning a class instance into a plain object.
    */
   matches(current: V | undefined, expected: V | undefined): boolean {
-    if (dequal(current, expected)) return true;
+    try {
+      if (dequal(current, expected)) return true;
+    } catch (error) {
+      throw isStackOverflow(error) ? this.#encodingError(TOO_DEEP, error) : error;
+    }
     if (current === undefined || expected === undefined) return false;
     try {
       const stored = this.encoded(expected);
@@ -372,7 +392,12 @@ export class Values<V> {
   #encodeForWrite(value: V): string {
     if (this.codec !== defaultCodec) return this.#encode(value, checkedEncodingOf(this.codec));
     const stored = this.#encode(value, null);
-    const loss = findJsonLoss(value, JsonChange.converted);
+    let loss: JsonLoss | null;
+    try {
+      loss = findJsonLoss(value, JsonChange.converted);
+    } catch (cause) {
+      throw this.#encodingError(messageOf(cause), cause);
+    }
     if (loss === null) return stored;
     const advice = loss.change === JsonChange.converted ? CONVERSION_ADVICE : LOSS_ADVICE;
     throw this.#encodingError(`${describeJsonLoss('value', loss)}; ${advice}`);
@@ -456,6 +481,7 @@ export class Values<V> {
 }
 
 function messageOf(cause: unknown): string {
+  if (isStackOverflow(cause)) return TOO_DEEP;
   return cause instanceof Error ? cause.message : String(cause);
 }
 

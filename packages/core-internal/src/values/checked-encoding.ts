@@ -1,4 +1,5 @@
 import { type Codec, jsonCodec, textCodec } from '@smalti/core';
+import { hasTooManyJsonValues, isStackOverflow, TOO_DEEP } from './input-limits.ts';
 import { describeJsonLoss, findJsonLoss, JsonChange } from './json-losses.ts';
 
 /**
@@ -8,9 +9,11 @@ import { describeJsonLoss, findJsonLoss, JsonChange } from './json-losses.ts';
 export interface CheckingCodec<T> extends Codec<T> {
   /** Encodes a value to write it, and refuses one that would lose content. */
   encodeChecked?(value: T): Uint8Array;
+  /** Returns true if the bytes exceed the limit on an input's values. It builds none of them. */
+  hasTooManyValues?(bytes: Uint8Array): boolean;
 }
 
-const { encode: encodeJson } = jsonCodec<unknown>();
+const { encode: encodeJson, decode: decodeJson } = jsonCodec<unknown>();
 
 /**
  * Returns a function that encodes like one of Smalti's codecs, and throws a `TypeError` for a value whose
@@ -24,10 +27,25 @@ export function checkedEncodingOf<T>(codec: CheckingCodec<T>): ((value: T) => Ui
 }
 
 /**
+ * Returns true if one of Smalti's codecs would decode the bytes to more values than an input may have. Returns
+ * false for any other codec.
+ */
+export function exceedsValueLimit<T>(codec: CheckingCodec<T> | undefined, bytes: Uint8Array): boolean {
+  return codec?.decode === decodeJson
+    ? hasTooManyJsonValues(bytes)
+    : codec?.hasTooManyValues?.(bytes) === true;
+}
+
+/**
  * A program that names `jsonCodec()` has chosen JSON's conversions, but gains nothing from an emptied `Map`.
  */
 function encodeJsonChecked(value: unknown): Uint8Array {
-  const bytes = encodeJson(value);
+  let bytes: Uint8Array;
+  try {
+    bytes = encodeJson(value);
+  } catch (error) {
+    throw isStackOverflow(error) ? new TypeError(TOO_DEEP) : error;
+  }
   const loss = findJsonLoss(value, JsonChange.emptied);
   if (loss === null) return bytes;
   throw new TypeError(`${describeJsonLoss('value', loss)}; convert it to an array, a plain object or text`);

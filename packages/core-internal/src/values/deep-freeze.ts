@@ -6,13 +6,17 @@ const DATE_WRITERS = Object.getOwnPropertyNames(Date.prototype).filter((name) =>
  * and dates. Bytes cannot be frozen, and an instance of a codec's own class may have to change itself.
  */
 export function deepFreeze<T>(value: T): T {
-  if (Object.isFrozen(value)) return value;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype === Object.prototype || Array.isArray(value))
-    for (const each of Object.values(Object.freeze(value) as object)) deepFreeze(each);
-  else if (prototype === Map.prototype || prototype === Set.prototype)
-    for (const entry of freezeCollection(value as Map<unknown, unknown>).entries()) entry.forEach(deepFreeze);
-  else if (prototype === Date.prototype) freezeWithout(value as Date, DATE_WRITERS);
+  // Another program may have stored a value of any depth, so this function does not recurse.
+  for (const pending: unknown[] = [value]; pending.length > 0;) {
+    const part = pending.pop();
+    if (Object.isFrozen(part)) continue;
+    const prototype: unknown = Object.getPrototypeOf(part);
+    if (prototype === Object.prototype || Array.isArray(part))
+      for (const each of Object.values(Object.freeze(part) as object)) pending.push(each);
+    else if (prototype === Map.prototype || prototype === Set.prototype)
+      for (const entry of freezeCollection(part as Map<unknown, unknown>).entries()) pending.push(...entry);
+    else if (prototype === Date.prototype) freezeWithout(part as Date, DATE_WRITERS);
+  }
   return value;
 }
 

@@ -1,5 +1,6 @@
 import { describeBuiltInWithToJson, describeOpaqueBuiltIn, tagOf } from './built-ins.ts';
 import { describeHiddenContent } from './hidden-content.ts';
+import { MAX_NESTING_DEPTH, TOO_DEEP } from './input-limits.ts';
 
 /** What JSON does to a part of a value, from the mildest to the worst. */
 export const JsonChange = {
@@ -33,9 +34,10 @@ const { converted, altered, emptied } = JsonChange;
  * have accepted the value, which rules out cycles.
  *
  * @param mildest milder changes are accepted.
+ * @throws TypeError if the value is nested too deeply.
  */
 export function findJsonLoss(value: unknown, mildest: JsonChange): JsonLoss | null {
-  return findInPart(value, mildest, true);
+  return findInPart(value, mildest, true, 0);
 }
 
 /** Returns a clause such as `result.tags is a Set, which JSON does not keep`. */
@@ -43,29 +45,44 @@ export function describeJsonLoss(root: string, { path, what }: JsonLoss): string
   return `${root}${path} is ${what}, which JSON does not keep`;
 }
 
-/** @param usesToJson is false for the result of `toJSON`, whose own `toJSON` is not called. */
-function findInPart(value: unknown, mildest: JsonChange, usesToJson: boolean): JsonLoss | null {
+/**
+ * @param usesToJson is false for the result of `toJSON`, whose own `toJSON` is not called.
+ * @param depth the number of arrays and objects around the value.
+ */
+function findInPart(
+  value: unknown,
+  mildest: JsonChange,
+  usesToJson: boolean,
+  depth: number,
+): JsonLoss | null {
   if (typeof value === 'number')
     return Number.isFinite(value) ? null : lossOf(String(value), altered, mildest);
   if (typeof value === 'function' || typeof value === 'symbol')
     return lossOf(`a ${typeof value}`, altered, mildest);
   if (typeof value !== 'object' || value === null) return null;
+  if (depth === MAX_NESTING_DEPTH) throw new TypeError(TOO_DEEP);
   const hasToJson = usesToJson && typeof (value as Partial<WithToJson>).toJSON === 'function';
-  if (Array.isArray(value)) return hasToJson ? findInChosenForm(value, mildest) : findInArray(value, mildest);
+  if (Array.isArray(value))
+    return hasToJson ? findInChosenForm(value, mildest, depth) : findInArray(value, mildest, depth);
   if (Object.getPrototypeOf(value) !== Object.prototype) {
     const found = describeInstance(value, hasToJson);
     const loss = found && lossOf(...found, mildest);
     if (loss !== null || ArrayBuffer.isView(value)) return loss;
   }
-  return hasToJson ? findInChosenForm(value, mildest) : findInProperties(value, mildest);
+  return hasToJson ? findInChosenForm(value, mildest, depth) : findInProperties(value, mildest, depth);
 }
 
-function findInChosenForm(value: object, mildest: JsonChange): JsonLoss | null {
-  const loss = findInPart((value as WithToJson).toJSON(''), mildest === converted ? altered : mildest, false);
+function findInChosenForm(value: object, mildest: JsonChange, depth: number): JsonLoss | null {
+  const loss = findInPart(
+    (value as WithToJson).toJSON(''),
+    mildest === converted ? altered : mildest,
+    false,
+    depth,
+  );
   return loss && { ...loss, path: `.toJSON()${loss.path}` };
 }
 
-function findInArray(items: readonly unknown[], mildest: JsonChange): JsonLoss | null {
+function findInArray(items: readonly unknown[], mildest: JsonChange, depth: number): JsonLoss | null {
   // An array that is used as a dictionary loses all its content. Looking for named properties beside items
   // would make this check half as expensive again.
   if (items.length === 0)
@@ -75,16 +92,18 @@ function findInArray(items: readonly unknown[], mildest: JsonChange): JsonLoss |
   for (let index = 0; index < items.length; index++) {
     const item = items[index];
     const loss =
-      item === undefined ? lossOf('undefined', converted, mildest) : findInPart(item, mildest, true);
+      item === undefined
+        ? lossOf('undefined', converted, mildest)
+        : findInPart(item, mildest, true, depth + 1);
     if (loss !== null) return { ...loss, path: `[${index}]${loss.path}` };
   }
   return null;
 }
 
-function findInProperties(object: object, mildest: JsonChange): JsonLoss | null {
+function findInProperties(object: object, mildest: JsonChange, depth: number): JsonLoss | null {
   const values = Object.values(object);
   for (let place = 0; place < values.length; place++) {
-    const loss = findInPart(values[place], mildest, true);
+    const loss = findInPart(values[place], mildest, true, depth + 1);
     if (loss === null) continue;
     const key = Object.keys(object)[place] ?? '';
     // `toJSON() { return { ...this } }` copies the method itself, which is no content.

@@ -47,12 +47,29 @@ export class SmaltiError extends Error {
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(code: ErrorCode, message: string, facts: ErrorFacts = {}) {
-    super(message, facts.cause === undefined ? undefined : { cause: facts.cause });
+    super(
+      shortenMessage(message, facts.cause),
+      facts.cause === undefined ? undefined : { cause: facts.cause },
+    );
     this.code = code;
     this.retryable = facts.retryable ?? false;
     this.outcome = facts.outcome ?? 'none';
     this.details = facts.details ?? {};
   }
+}
+
+/** No message is longer than this, unless it quotes a caller's name or value, which can have any size. */
+const MAX_MESSAGE_LENGTH = 10_000;
+/** A longer message keeps this much of its start, which names the failure, and of its end, with the remedy. */
+const KEPT_MESSAGE_LENGTH = 400;
+/** This text stands for the middle of a message that was too long. */
+export const OMISSION = ' [… omitted …] ';
+
+function shortenMessage(message: string, cause: unknown): string {
+  // The text of a rejection is a result of the state machine, which the caller gets whole.
+  const resultLength = cause instanceof RejectCommand ? cause.message.length : 0;
+  if (!(message?.length > MAX_MESSAGE_LENGTH + resultLength)) return message;
+  return message.slice(0, KEPT_MESSAGE_LENGTH) + OMISSION + message.slice(-KEPT_MESSAGE_LENGTH);
 }
 
 /** All error codes. The [reference](docs/reference/errors.md) gives the meaning of each, and what to do. */

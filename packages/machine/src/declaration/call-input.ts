@@ -4,9 +4,11 @@
 // stop a replay.
 import { type Codec, compareBytes, SmaltiError } from '@smalti/core';
 import { isBytes } from '@smalti/core/internal';
-import { GIVEN_INPUT, type InputCheck } from '@smalti/core-internal';
+import { type DefinedCall, GIVEN_INPUT, type InputCheck, TOO_MANY_VALUES } from '@smalti/core-internal';
 import { encodeText } from '../values/binary-string.ts';
 import { inputCodec, orderedInputCodec } from '../values/value-codec.ts';
+import { hasTooManyValues } from '../values/value-count.ts';
+import { TOO_DEEP_TEXT } from '../values/value-writer.ts';
 import type { Operation } from './handler-table.ts';
 import type { InputSchema, SchemaIssue } from './types.ts';
 
@@ -53,10 +55,32 @@ const MAX_ISSUE_LENGTH = 300;
 export function encodeInput(target: CallTarget, value: unknown): Uint8Array {
   // This comes first, because a schema may change its argument.
   const given = target.schema === undefined ? UNCHANGED : tryEncode(target, value);
-  const input = runSchema(target, value, (issues) => issues);
-  if (input instanceof SmaltiError) throw input;
+  let input: SchemaOutput;
+  try {
+    input = runSchema(target, value, (issues) => issues);
+    if (input instanceof SmaltiError) throw input;
+  } catch (error) {
+    // A recursive schema fails with a full stack, which Zod reports as a promise.
+    throw given instanceof SmaltiError && given.message.includes(TOO_DEEP_TEXT) ? given : error;
+  }
+  checkValueCount(target.kind, { name: target.name, input }, given instanceof SmaltiError ? null : given);
   if (given instanceof SmaltiError) return input;
   return Object.defineProperty(input, GIVEN_INPUT, { value: equalsBytes(given, input) ? UNCHANGED : given });
+}
+
+/**
+ * Checks the encoded input of a new call. No logged or stored input may get here.
+ *
+ * @param given the input before the caller's schema, if it is sent too.
+ * @throws SmaltiError `ENCODING` if either has too many values.
+ */
+export function checkValueCount(
+  kind: CallKind,
+  { name, input }: DefinedCall,
+  given: Uint8Array | null,
+): void {
+  if (hasTooManyValues(input) || (given !== null && hasTooManyValues(given)))
+    throw inputError({ kind, name }, 'ENCODING', TOO_MANY_VALUES);
 }
 
 /**
@@ -240,7 +264,7 @@ function equalsBytes(output: SchemaOutput, bytes: Uint8Array): boolean {
 }
 
 function inputError(
-  { kind, name }: CallTarget,
+  { kind, name }: Pick<CallTarget, 'kind' | 'name'>,
   code: 'BAD_OPTION' | 'ENCODING',
   why: string,
   more: { readonly cause?: unknown; readonly details?: Record<string, unknown> } = {},

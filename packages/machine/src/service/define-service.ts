@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type CallKind, outcomeOf, tryEncode } from '../declaration/call-input.ts';
+import { type CallKind, checkValueCount, outcomeOf, tryEncode } from '../declaration/call-input.ts';
 import { createHandlerTable } from '../declaration/handler-table.ts';
 import type { CallerOptions, ServiceDeclaration, ServiceDefinition } from '../declaration/service-types.ts';
 import type { StateDeclaration } from '../declaration/types.ts';
@@ -74,7 +74,9 @@ export function defineService<
       }
       const input = tryEncode({ kind, name, schema }, value, orderedInputCodec);
       if (!ArrayBuffer.isView(input)) throw input;
-      return serviceCall(name, input, 0, caller);
+      const call = serviceCall(name, input, 0, caller);
+      checkValueCount(kind, call, null);
+      return call;
     };
   return Object.assign(() => new ServiceMachine(table, codecs), {
     signature: table.signature,

@@ -3,7 +3,7 @@
 // notation, so the meaning of a tag must never change.
 import { parseIsoTime } from '@smalti/core-internal';
 import { binaryToBytes, fromCharCodes } from './binary-string.ts';
-import { MAX_VALUE_DEPTH } from './value-codec.ts';
+import { MAX_VALUE_DEPTH } from './value-format.ts';
 import { setOwn } from './value-reader.ts';
 
 // Every runtime has these functions, but the build of this package has no runtime's types.

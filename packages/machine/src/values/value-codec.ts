@@ -2,19 +2,10 @@
 // and results of its calls.
 import { ByteWriter, type Codec, withoutCopies } from '@smalti/core';
 import { borrowBytes, fromCharCodes } from './binary-string.ts';
-import { Tag } from './value-format.ts';
+import { MAX_INPUT_DEPTH, MAX_VALUE_DEPTH, Tag } from './value-format.ts';
 import { ValueReader } from './value-reader.ts';
 import { ValueWriter } from './value-writer.ts';
 
-/**
- * The nesting limit of stored values and results. It is fixed, because the depth at which the stack overflows
- * differs between nodes.
- */
-export const MAX_VALUE_DEPTH = 64;
-/**
- * The nesting limit of inputs. It is lower, so that a handler can store any input inside a value of its own.
- */
-const MAX_INPUT_DEPTH = 32;
 /** A writer is reused up to this size, because allocating a buffer costs more than filling it. */
 const MAX_REUSED_BYTES = 256 * 1024;
 

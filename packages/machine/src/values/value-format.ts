@@ -21,6 +21,19 @@ export const Tag = {
   object: 13,
 } as const;
 
+/**
+ * The nesting limit of stored values and results. It is fixed, because the depth at which the stack overflows
+ * differs between nodes.
+ */
+export const MAX_VALUE_DEPTH = 64;
+/**
+ * The nesting limit of inputs. It is lower, so that a handler can store any input inside a value of its own.
+ */
+export const MAX_INPUT_DEPTH = 32;
+
+/** JavaScript treats the integer keys up to this one as array indexes. */
+export const MAX_ARRAY_INDEX = 2 ** 32 - 2;
+
 /** A float passes through these eight bytes, most significant first. */
 export const floatView = new DataView(new ArrayBuffer(8));
 export const floatBytes = new Uint8Array(floatView.buffer);

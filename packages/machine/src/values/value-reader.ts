@@ -2,7 +2,7 @@
 // that the writer produces, so equal values have equal bytes.
 import { ByteReader, DecodeError } from '@smalti/core';
 import { decodeText, fromCharCodes } from './binary-string.ts';
-import { floatBytes, floatView, isInteger, Tag } from './value-format.ts';
+import { floatBytes, floatView, isInteger, MAX_ARRAY_INDEX, Tag } from './value-format.ts';
 
 const BIGINT_PATTERN = /^(0|-?[1-9a-f][0-9a-f]*)$/;
 /** From this size on, the platform's UTF-8 decoder repays the cost of calling it for ASCII. */
@@ -12,6 +12,8 @@ const MIN_NATIVE_TEXT_BYTES = 128;
  * several slices. A slice may keep its window in memory, so the window is small.
  */
 const WINDOW_BYTES = 256;
+/** The first `push` reserves 17 elements, so a shorter array is created with its length. */
+const MAX_SHORT_ARRAY_LENGTH = 16;
 const MAX_CACHED_NAME_BYTES = 32;
 /** The number of slots is a power of two. */
 const NAME_CACHE_SLOTS = 1024;
@@ -28,16 +30,16 @@ class CachedName {
   /** The offset of this slot in {@link cachedNameBytes}. */
   readonly #at: number;
   #length = 0;
-  #isInherited: boolean | null = null;
+  #needsSetOwn: boolean | null = null;
 
   constructor(slot: number) {
     this.#at = slot * MAX_CACHED_NAME_BYTES;
   }
 
-  /** True if an assignment to this key could reach a property of `Object.prototype`. */
-  get isInherited(): boolean {
-    this.#isInherited ??= Object.hasOwn(Object.prototype, this.text);
-    return this.#isInherited;
+  /** True if a plain assignment to this key would differ from {@link setOwn}. */
+  get needsSetOwn(): boolean {
+    this.#needsSetOwn ??= Object.hasOwn(Object.prototype, this.text) || mayBeSmallIndex(this.text);
+    return this.#needsSetOwn;
   }
 
   equals(source: Uint8Array, from: number, length: number): boolean {
@@ -50,7 +52,7 @@ class CachedName {
   replace(source: Uint8Array, from: number, length: number): void {
     // The slot equals no name meanwhile, because a watchdog or a stack overflow may end this call anywhere.
     this.#length = -1;
-    this.#isInherited = null;
+    this.#needsSetOwn = null;
     this.text = fromCharCodes(source, from, from + length);
     for (let i = 0; i < length; i++) cachedNameBytes[this.#at + i] = source[from + i] as number;
     this.#length = length;
@@ -84,6 +86,7 @@ export class ValueReader extends ByteReader {
   #window: string;
   #windowAt = 0;
   #needsSortedKeys = true;
+  #maxDepth = 0;
 
   /**
    * @param buildsValues false if the caller only validates the bytes. The same checks run, but the returned
@@ -103,6 +106,7 @@ export class ValueReader extends ByteReader {
    */
   wholeValue(maxDepth: number, keepsOrder: boolean): unknown {
     this.#needsSortedKeys = !keepsOrder;
+    this.#maxDepth = maxDepth;
     const value = this.#value(maxDepth);
     this.end();
     return value;
@@ -120,7 +124,11 @@ export class ValueReader extends ByteReader {
         return this.#wtf8(this.#buildsValues);
       case Tag.array:
       case Tag.object:
-        if (depth === 0) throw new DecodeError('the value is too deeply nested', this.offset);
+        if (depth === 0)
+          throw new DecodeError(
+            `the value is too deeply nested: the limit is ${this.#maxDepth} levels`,
+            this.offset,
+          );
         return tag === Tag.array ? this.#array(depth - 1) : this.#object(depth - 1);
       case Tag.undefined:
         return undefined;
@@ -141,10 +149,11 @@ export class ValueReader extends ByteReader {
   }
 
   #array(depth: number): unknown[] {
-    const array: unknown[] = [];
-    for (let left = this.varint(); left > 0; left--) {
+    const length = this.varint();
+    const array: unknown[] = length <= MAX_SHORT_ARRAY_LENGTH && this.#buildsValues ? new Array(length) : [];
+    for (let at = 0; at < length; at++) {
       const element = this.#value(depth);
-      if (this.#buildsValues) array.push(element);
+      if (this.#buildsValues) array[at] = element;
     }
     return array;
   }
@@ -156,7 +165,7 @@ export class ValueReader extends ByteReader {
       const name = this.#cachedName();
       const key = name === null ? this.#wtf8(true) : name.text;
       // A key inside the value may take over the slot.
-      const isAssignable = this.#buildsValues && name !== null && !name.isInherited;
+      const isAssignable = this.#buildsValues && name !== null && !name.needsSetOwn;
       if (this.#needsSortedKeys && previous !== null && !precedes(previous, key))
         throw new DecodeError('the keys of an object are not sorted', this.offset);
       const value = this.#value(depth);
@@ -272,7 +281,17 @@ function hasSurrogate(bytes: Uint8Array, from: number, to: number): boolean {
  * `Object.prototype` is frozen.
  */
 export function setOwn(object: Record<string, unknown>, key: string, value: unknown): void {
+  // V8 gives `{ 1023: 0 }` an array of 12 kB, unless the object has once had a huge index.
+  if (mayBeSmallIndex(key) && !Object.hasOwn(object, MAX_ARRAY_INDEX)) {
+    object[MAX_ARRAY_INDEX] = 0;
+    delete object[MAX_ARRAY_INDEX];
+  }
   if (Object.hasOwn(Object.prototype, key))
     Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true });
   else object[key] = value;
+}
+
+/** Returns true for all integers below 10,000, and for few other keys. */
+function mayBeSmallIndex(key: string): boolean {
+  return key.length <= 4 && key >= '0' && key < ':';
 }

@@ -1,7 +1,7 @@
 // This file writes plain JavaScript data in the encoding of `value-format.ts`.
 import { varintBytes } from '@smalti/keyspace/internal/wire';
 import { binaryToBytes, encodeText } from './binary-string.ts';
-import { floatBytes, floatView, isInteger, Tag } from './value-format.ts';
+import { floatBytes, floatView, isInteger, MAX_ARRAY_INDEX, MAX_VALUE_DEPTH, Tag } from './value-format.ts';
 
 const INITIAL_BYTES = 16 * 1024;
 const MAX_VARINT_BYTES = 8;
@@ -18,8 +18,9 @@ const MAX_INSERTION_SORT_KEYS = 16;
 
 /** JavaScript lists these keys first, in numeric order, if they are at most {@link MAX_ARRAY_INDEX}. */
 const DECIMAL_INTEGER = /^(?:0|[1-9]\d*)$/;
-const MAX_ARRAY_INDEX = 2 ** 32 - 2;
 const LAST_DIGIT = '9'.charCodeAt(0);
+
+export const TOO_DEEP_TEXT = 'cannot encode a value that is circular or too deeply nested';
 
 const utf8Encoder = new TextEncoder();
 
@@ -33,6 +34,7 @@ export class ValueWriter {
   #bytes = new Uint8Array(INITIAL_BYTES);
   #at = 0;
   #keepsOrder = false;
+  #maxDepth = 0;
 
   /** The buffer, which holds the last encoding from its start. A view would cost more than a small value. */
   get bytes(): Uint8Array {
@@ -48,6 +50,7 @@ export class ValueWriter {
   encode(value: unknown, maxDepth: number, keepsOrder: boolean): void {
     this.#at = 0;
     this.#keepsOrder = keepsOrder;
+    this.#maxDepth = maxDepth;
     this.mayBeInvalid = false;
     this.#write(value, maxDepth);
   }
@@ -69,7 +72,7 @@ export class ValueWriter {
     const type = Object.prototype.toString.call(value);
     if (type === '[object Uint8Array]') this.#tag(Tag.bytes).#field(value as Uint8Array);
     else if (type === '[object Date]') this.#date((value as Date).getTime());
-    else if (depth === 0) throw new TypeError('cannot encode a value that is circular or too deeply nested');
+    else if (depth === 0) throw this.#depthError();
     else if (Array.isArray(value)) {
       let left = value.length;
       this.#tag(Tag.array).#varint(left);
@@ -90,6 +93,12 @@ export class ValueWriter {
         this.#write((value as Record<string, unknown>)[key], depth - 1);
       }
     }
+  }
+
+  #depthError(): TypeError {
+    // A handler that every replica runs may catch this error and store its text, which must never change.
+    if (!this.#keepsOrder && this.#maxDepth === MAX_VALUE_DEPTH) return new TypeError(TOO_DEEP_TEXT);
+    return new TypeError(`${TOO_DEEP_TEXT}: the limit is ${this.#maxDepth} levels, so flatten it`);
   }
 
   #date(time: number): void {

@@ -1,4 +1,5 @@
 import type { CallOrigin, DefinedCall } from '@smalti/core-internal';
+import { checkValueCount } from '@smalti/machine/internal';
 import { decodeCommand, decodeQuery } from './call-codec.ts';
 import type { ClientContext } from './client-context.ts';
 import type { ClientRights } from './client-rights.ts';
@@ -58,6 +59,7 @@ function checkCall(
 ): unknown {
   if (inputChecker === null) return sent;
   if (serviceHooks === null) return inputChecker.checked(kind, sent, origin, given);
+  checkValueCount(kind, sent as DefinedCall, given);
   // This comes first, so that no schema runs for a call that only members may make.
   const call = serviceHooks.fromOutside(kind, sent as DefinedCall, origin, given);
   const hasServiceForm = bytes[0] === 0;

@@ -1,6 +1,7 @@
 import { decodePlain } from '@smalti/client/internal';
 import { BARRIER, type FeedSubject } from '@smalti/collections/internal/backend';
 import { type Codec, SmaltiError } from '@smalti/core';
+import { exceedsValueLimit, TOO_MANY_VALUES } from '@smalti/core-internal';
 import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
 import {
   type KvTransaction,
@@ -52,7 +53,7 @@ export function toCallError(error: unknown): SmaltiError {
 
 /** @throws SmaltiError `ENCODING`, like the other decoders in this file. */
 export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown {
-  if (!usesKeyspace(service)) return decodeCustom('command', service.checkedMachine.commands, bytes);
+  if (!usesKeyspace(service)) return decodeCustom(service, 'commands', bytes);
   return decodeOrThrow('command', () => {
     const command = decodePlain(bytes) as KvCommand;
     if (command.limits !== undefined) throw new RangeError('a client may not set the limits of a command');
@@ -61,7 +62,7 @@ export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown 
 }
 
 export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
-  if (!usesKeyspace(service)) return decodeCustom('query', service.checkedMachine.queries, bytes);
+  if (!usesKeyspace(service)) return decodeCustom(service, 'queries', bytes);
   return decodeOrThrow('query', () => normalize(kvQueries, decodePlain(bytes) as KvQuery));
 }
 
@@ -110,8 +111,14 @@ function normalize<T>(codec: Codec<T>, value: T): T {
   return codec.decode(codec.encode(value));
 }
 
-function decodeCustom(subject: string, codec: Codec<unknown>, bytes: Uint8Array): unknown {
-  return decodeOrThrow(subject, () => codec.decode(new Uint8Array(bytes)), true);
+function decodeCustom(
+  { checkedMachine }: NodeService,
+  codec: 'commands' | 'queries',
+  bytes: Uint8Array,
+): unknown {
+  const subject = codec === 'commands' ? 'command' : 'query';
+  if (exceedsValueLimit(checkedMachine.inner[codec], bytes)) throw invalid(subject, TOO_MANY_VALUES);
+  return decodeOrThrow(subject, () => checkedMachine[codec].decode(new Uint8Array(bytes)), true);
 }
 
 /** @param isCustom keeps the exception as the cause, which hides its text from a ticket holder. */
@@ -119,8 +126,15 @@ function decodeOrThrow<T>(subject: string, decode: () => T, isCustom = false): T
   try {
     return decode();
   } catch (error) {
-    const text = `invalid ${subject}: ${toCallError(error).message.slice(0, MAX_REASON_LENGTH)}`;
-    const outcome = subject === 'command' ? 'not-applied' : 'none';
-    throw new SmaltiError('ENCODING', text, { outcome, cause: isCustom ? error : undefined });
+    throw invalid(
+      subject,
+      toCallError(error).message.slice(0, MAX_REASON_LENGTH),
+      isCustom ? error : undefined,
+    );
   }
+}
+
+function invalid(subject: string, reason: string, cause?: unknown): SmaltiError {
+  const outcome = subject === 'command' ? 'not-applied' : 'none';
+  return new SmaltiError('ENCODING', `invalid ${subject}: ${reason}`, { outcome, cause });
 }

@@ -1,5 +1,6 @@
 import { type Logger, SmaltiError } from '@smalti/core';
 import { type CallOrigin, type DefinedCall, type InputVerdict, inputCheckOf } from '@smalti/core-internal';
+import { checkValueCount } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
 
 /** Checks the calls of clients with the schemas of this node's defined machine. */
@@ -30,6 +31,7 @@ export class InputChecker {
     const check = inputCheckOf(kind === 'command' ? inner.commands : inner.queries);
     if (check === undefined) return decoded;
     const call = decoded as DefinedCall;
+    checkValueCount(kind, call, given);
     const subject = `the ${kind} ${call.name}`;
     let verdict: InputVerdict;
     try {

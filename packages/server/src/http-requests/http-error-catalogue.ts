@@ -30,8 +30,9 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescr
     advice: 'Correct the request.',
   },
   BODY_TOO_LARGE: {
-    meaning: 'The value is longer than `maxCommandBytes`.',
-    advice: 'Split it, or raise the limit on all nodes.',
+    meaning:
+      'The body is longer than `maxCommandBytes`, or the input of a call has more than 250,000 values.',
+    advice: 'Split it, or raise `maxCommandBytes` on all nodes if it is too long.',
   },
   NOT_FOUND: {
     meaning: 'No route has this path.',

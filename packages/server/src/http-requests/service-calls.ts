@@ -6,9 +6,11 @@ import { type Cursor, RejectCommand, type SmaltiError } from '@smalti/core';
 import {
   type DefinedCall,
   GuardedQuery,
+  hasTooManyJsonValues,
   pickRejectionDetails,
   type QueryHooks,
   ServiceReason,
+  TOO_MANY_VALUES,
 } from '@smalti/core-internal';
 import { findLeaf, orderedInputCodec, parseExactJson } from '@smalti/machine/internal';
 import type { NodeService } from '@smalti/node/internal';
@@ -126,6 +128,8 @@ async function runQuery(
 
 /** Ignores the content type, because `curl --data` declares a form. */
 export function parseInput(body: Uint8Array, revive = checkFinite): Uint8Array {
+  if (hasTooManyJsonValues(body))
+    throw new HttpError(413, 'BODY_TOO_LARGE', `invalid body: ${TOO_MANY_VALUES}`, 'not-applied');
   let text: string | undefined;
   try {
     text = UTF8.decode(body);

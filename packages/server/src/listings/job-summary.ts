@@ -1,3 +1,4 @@
+import { hasTooManyJsonValues } from '@smalti/core-internal';
 import { createdAt, formatJobId, type JobView } from '@smalti/keyspace/internal/wire';
 import { storedText } from '@smalti/node/internal';
 import type { Excerpt, JobSummary } from '@smalti/node/internal/view';
@@ -48,8 +49,9 @@ export function jobSummary(
   };
 }
 
-/** Parses a JSON object that a client has stored. Anything else yields an empty object. */
+/** Parses a JSON object that a client has stored. Anything else, or a huge one, yields an empty object. */
 export function parseObject(stored: string): Readonly<Record<string, unknown>> {
+  if (hasTooManyJsonValues(Buffer.from(stored, 'latin1'))) return {};
   try {
     return Object(JSON.parse(storedText(stored)));
   } catch {

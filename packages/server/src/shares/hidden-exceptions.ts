@@ -4,6 +4,7 @@
  * Redis protocol accepts no tickets.
  */
 import { RejectCommand, SmaltiError } from '@smalti/core';
+import { OMISSION } from '@smalti/core/internal';
 import { ServiceReason } from '@smalti/core-internal';
 import type { KvQuery, KvResult } from '@smalti/keyspace';
 import type { BatchPage, JobPage, QueueView } from '@smalti/keyspace/internal/wire';
@@ -44,6 +45,8 @@ function quotesException({ code, message, cause }: SmaltiError): boolean {
   let thrown = cause;
   for (let depth = 0; thrown instanceof SmaltiError && depth < MAX_CAUSES; depth++) thrown = thrown.cause;
   if (thrown === undefined || thrown instanceof RejectCommand) return false;
+  // A shortened message may have the end of the exception's text without its start.
+  if (message.includes(OMISSION)) return true;
   return !(thrown instanceof Error) || message.includes(String(thrown.message).slice(0, QUOTED_LENGTH));
 }
 

@@ -14,10 +14,14 @@ const producer = holderOf({ put: ['*'], batch: ['*'] });
 
 describe('errorFor', () => {
   const thrown = new Error(SECRET);
+  const thrownAtLength = new Error(`${'x'.repeat(1_000)} ${SECRET}`);
 
   it.each([
     toCallError(thrown),
     toCallError(SECRET),
+    new SmaltiError('ENCODING', `${'n'.repeat(20_000)}: ${thrownAtLength.message}`, {
+      cause: thrownAtLength,
+    }),
     new SmaltiError('REJECTED', SECRET, { cause: new RejectCommand('exception', SECRET) }),
     new SmaltiError('MACHINE_FAILED', `apply failed: ${SECRET}`, { details: { why: SECRET } }),
     new SmaltiError('ENCODING', `the codec failed: ${SECRET}`, { outcome: 'unknown', cause: thrown }),

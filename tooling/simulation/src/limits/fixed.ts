@@ -200,6 +200,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/proposals:MAX_REASON_LENGTH',
     'core-internal/known-options:MAX_EDIT_RATIO',
     'core-internal/terminations',
+    'core/smalti-error',
   ],
   'part of links over byte streams, which the simulated network does not use': [
     'core/segments',
@@ -210,6 +211,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/bond-table',
     'core/link-session:MAX_FAILURES_BEFORE_AUTH',
     'core/refusal-reporter',
+    'core-internal/input-limits',
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [

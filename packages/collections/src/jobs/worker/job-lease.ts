@@ -1,6 +1,14 @@
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
-import { describeJsonLoss, findJsonLoss, JsonChange, runDetached } from '@smalti/core-internal';
+import {
+  describeJsonLoss,
+  findJsonLoss,
+  isStackOverflow,
+  JsonChange,
+  MAX_NESTING_DEPTH,
+  runDetached,
+  TOO_DEEP,
+} from '@smalti/core-internal';
 import {
   formatJobId,
   type JobTerms,
@@ -389,11 +397,14 @@ export class JobLease {
       const text = textToStored(JSON.stringify(value) ?? '');
       if (text.length > maxBytes)
         throw new RangeError(`it has ${text.length} bytes, and the limit is ${maxBytes}`);
-      const loss = what === 'result' ? findJsonLoss(value, JsonChange.altered) : null;
-      if (loss !== null) throw new TypeError(`${describeJsonLoss('result', loss)}; ${JSON_RESULT_ADVICE}`);
+      // The search also refuses a value that is nested too deeply.
+      const needsSearch = what === 'result' || text.length > 2 * MAX_NESTING_DEPTH;
+      const loss = needsSearch ? findJsonLoss(value, JsonChange.altered) : null;
+      if (loss !== null && what === 'result')
+        throw new TypeError(`${describeJsonLoss('result', loss)}; ${JSON_RESULT_ADVICE}`);
       return text;
     } catch (cause) {
-      const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${toFailure(cause).reason}`;
+      const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${isStackOverflow(cause) ? TOO_DEEP : toFailure(cause).reason}`;
       throw new SmaltiError('ENCODING', text, { outcome: 'not-applied', cause });
     }
   }
