@@ -2,7 +2,7 @@ import { brand } from '../errors/brand.ts';
 import { SmaltiError } from '../errors/smalti-error.ts';
 
 /** The contracts that a plugin can implement, each with the version that this package supports. */
-export const CONTRACTS = Object.freeze({
+export const CONTRACTS = /* @__PURE__ */ Object.freeze({
   'state-machine': 1,
   'log-store': 1,
   'snapshot-store': 1,

@@ -36,7 +36,7 @@ export interface Meter {
 const noop = (): void => {};
 
 /** A logger that discards everything. */
-export const silentLogger: Logger = Object.freeze({
+export const silentLogger: Logger = /* @__PURE__ */ Object.freeze({
   debug: noop,
   info: noop,
   warn: noop,
@@ -45,4 +45,4 @@ export const silentLogger: Logger = Object.freeze({
 });
 
 /** A meter that discards everything. */
-export const silentMeter: Meter = Object.freeze({ count: noop, gauge: noop, observe: noop });
+export const silentMeter: Meter = /* @__PURE__ */ Object.freeze({ count: noop, gauge: noop, observe: noop });

@@ -49,27 +49,31 @@ export interface KvJob {
   readonly value: string;
 }
 
-export const OK: KvResult = Object.freeze({ kind: 'ok' });
-export const NONE: KvResult = Object.freeze({ kind: 'value', value: null });
-export const NO: KvResult = Object.freeze({ kind: 'integer', value: 0 });
-export const YES: KvResult = Object.freeze({ kind: 'integer', value: 1 });
+export const OK: KvResult = /* @__PURE__ */ Object.freeze({ kind: 'ok' });
+export const NONE: KvResult = /* @__PURE__ */ Object.freeze({ kind: 'value', value: null });
+export const NO: KvResult = /* @__PURE__ */ Object.freeze({ kind: 'integer', value: 0 });
+export const YES: KvResult = /* @__PURE__ */ Object.freeze({ kind: 'integer', value: 1 });
 
-export const WRONG_TYPE = error('WRONGTYPE Operation against a key holding the wrong kind of value');
-export const NOT_AN_INTEGER = error('ERR value is not an integer or out of range');
-export const NOT_A_FLOAT = error('ERR value is not a valid float');
-export const NAN_OR_INFINITY = error('ERR increment would produce NaN or Infinity');
-export const OVERFLOW = error('ERR increment or decrement would overflow');
-export const INVALID_EXPIRY = error('ERR invalid expire time');
-export const STRING_TOO_LONG = error('ERR string exceeds maximum allowed size (proto-max-bulk-len)');
+export const WRONG_TYPE = /* @__PURE__ */ error(
+  'WRONGTYPE Operation against a key holding the wrong kind of value',
+);
+export const NOT_AN_INTEGER = /* @__PURE__ */ error('ERR value is not an integer or out of range');
+export const NOT_A_FLOAT = /* @__PURE__ */ error('ERR value is not a valid float');
+export const NAN_OR_INFINITY = /* @__PURE__ */ error('ERR increment would produce NaN or Infinity');
+export const OVERFLOW = /* @__PURE__ */ error('ERR increment or decrement would overflow');
+export const INVALID_EXPIRY = /* @__PURE__ */ error('ERR invalid expire time');
+export const STRING_TOO_LONG = /* @__PURE__ */ error(
+  'ERR string exceeds maximum allowed size (proto-max-bulk-len)',
+);
 /** The error that is returned instead of a result that is too large for `mayAnswer`. */
-export const ANSWER_TOO_LARGE = error(
+export const ANSWER_TOO_LARGE = /* @__PURE__ */ error(
   'ERR the answer would have more than 64 MiB of values: ask for less at a time',
 );
-export const KEY_TOO_LONG = error(
+export const KEY_TOO_LONG = /* @__PURE__ */ error(
   `ERR the key of a collection has at most ${MAX_COLLECTION_KEY_BYTES} bytes`,
 );
-export const NO_KEY = error('ERR no such key');
-export const NO_INDEX = error('ERR index out of range');
+export const NO_KEY = /* @__PURE__ */ error('ERR no such key');
+export const NO_INDEX = /* @__PURE__ */ error('ERR index out of range');
 
 export function error(message: string): KvError {
   return Object.freeze({ kind: 'error', message });
