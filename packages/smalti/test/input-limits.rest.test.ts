@@ -92,11 +92,12 @@ describe('the limit on the values of an input', () => {
     await expect(client.execute(listOf(LIMIT + 1) as never)).rejects.toMatchObject(TOO_MANY);
     await expect(client.query(listOf(LIMIT + 1) as never)).rejects.toMatchObject(TOO_MANY);
     expect(await client.execute(listOf(LIMIT) as never)).toBe(LIMIT - 1);
+    expect(await client.execute([0.1, 'a'.repeat(LIMIT), 2 ** 40] as never)).toBe(3);
   });
 });
 
 describe('the limit on the depth of a value', () => {
-  const TOO_DEEP = { code: 'ENCODING', message: expect.stringMatching(/more than 1000 levels.*flatten/) };
+  const TOO_DEEP = { code: 'ENCODING', message: expect.stringMatching(/limit is 1000 levels.*flatten/) };
   const visit = (value: unknown): unknown => (value as unknown[]).map(visit);
   const schema = {
     '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value: visit(value) }) },

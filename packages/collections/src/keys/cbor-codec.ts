@@ -4,12 +4,10 @@ import {
   describeHiddenContent,
   describeOpaqueBuiltIn,
   isStackOverflow,
-  MAX_INPUT_VALUES,
   MAX_NESTING_DEPTH,
   TOO_DEEP,
-  VALUES_PER_BYTE_ARRAY,
 } from '@smalti/core-internal';
-import { Tokenizer, Type } from 'cborg';
+import { Tokenizer } from 'cborg';
 import { decode, encode, TAG_DATE_EPOCH } from 'cborg/extended';
 import { errorEncoder } from 'cborg/taglib';
 import type { CollectionCodec } from './values.ts';
@@ -58,7 +56,7 @@ const codec: CollectionCodec<unknown> = {
   encode: (value) => widenSubnormals(encode(value)),
   decode: (bytes) => decode(inThisRealm(bytes)),
   encodeChecked,
-  hasTooManyValues,
+  isCbor: true,
   decodeExact: (bytes) => decode(inThisRealm(bytes), { tags: { [TAG_DATE_EPOCH]: decodeDate } }),
 };
 
@@ -77,29 +75,8 @@ function isDeeperThan(value: unknown, depth: number): boolean {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
   if (depth === 0) return true;
   const parts =
-    value instanceof Map
-      ? [...value.keys(), ...value.values()]
-      : value instanceof Set
-        ? value
-        : Object.values(value);
-  for (const part of parts) if (isDeeperThan(part, depth - 1)) return true;
-  return false;
-}
-
-/** A tagged value, such as a set or a regular expression, takes as much memory as a byte array. */
-function hasTooManyValues(bytes: Uint8Array): boolean {
-  if (bytes.length * VALUES_PER_BYTE_ARRAY <= MAX_INPUT_VALUES) return false;
-  let count = 0;
-  try {
-    const tokens = new Tokenizer(inThisRealm(bytes), { allowBigInt: true });
-    while (!tokens.done() && count <= MAX_INPUT_VALUES) {
-      const { type } = tokens.next();
-      count += type === Type.bytes || type === Type.tag ? VALUES_PER_BYTE_ARRAY : 1;
-    }
-  } catch {
-    // The decoder reports invalid bytes, and builds no more than was counted.
-  }
-  return count > MAX_INPUT_VALUES;
+    value instanceof Map ? [...value].flat() : value instanceof Set ? [...value] : Object.values(value);
+  return parts.some((part) => isDeeperThan(part, depth - 1));
 }
 
 /** The first bytes of a half-precision and of a single-precision float. */

@@ -1,5 +1,5 @@
 import { type Codec, jsonCodec, textCodec } from '@smalti/core';
-import { hasTooManyJsonValues, isStackOverflow, TOO_DEEP } from './input-limits.ts';
+import { isStackOverflow, TOO_DEEP } from './input-limits.ts';
 import { describeJsonLoss, findJsonLoss, JsonChange } from './json-losses.ts';
 
 /**
@@ -9,11 +9,11 @@ import { describeJsonLoss, findJsonLoss, JsonChange } from './json-losses.ts';
 export interface CheckingCodec<T> extends Codec<T> {
   /** Encodes a value to write it, and refuses one that would lose content. */
   encodeChecked?(value: T): Uint8Array;
-  /** Returns true if the bytes exceed the limit on an input's values. It builds none of them. */
-  hasTooManyValues?(bytes: Uint8Array): boolean;
+  /** Lets a node count the values of a client's call before it decodes them. */
+  readonly isCbor?: true;
 }
 
-const { encode: encodeJson, decode: decodeJson } = jsonCodec<unknown>();
+const { encode: encodeJson } = jsonCodec<unknown>();
 
 /**
  * Returns a function that encodes like one of Smalti's codecs, and throws a `TypeError` for a value whose
@@ -24,16 +24,6 @@ export function checkedEncodingOf<T>(codec: CheckingCodec<T>): ((value: T) => Ui
   if (codec?.encode === encodeJson) return encodeJsonChecked;
   if (codec?.encode === (textCodec.encode as unknown)) return encodeTextChecked;
   return codec?.encodeChecked ?? null;
-}
-
-/**
- * Returns true if one of Smalti's codecs would decode the bytes to more values than an input may have. Returns
- * false for any other codec.
- */
-export function exceedsValueLimit<T>(codec: CheckingCodec<T> | undefined, bytes: Uint8Array): boolean {
-  return codec?.decode === decodeJson
-    ? hasTooManyJsonValues(bytes)
-    : codec?.hasTooManyValues?.(bytes) === true;
 }
 
 /**

@@ -16,7 +16,7 @@ export const MAX_NESTING_DEPTH = 1_000;
 
 /** Completes an error's message after its subject, such as `invalid input for the query list: `. */
 export const TOO_MANY_VALUES = `it has more than ${MAX_INPUT_VALUES} values, which is the limit: split it over several calls, or pass bulk data as one string or byte array`;
-export const TOO_DEEP = `it is circular, or nested more than ${MAX_NESTING_DEPTH} levels deep, which is the limit: flatten it`;
+export const TOO_DEEP = `it is circular or too deeply nested: the limit is ${MAX_NESTING_DEPTH} levels, so flatten it`;
 
 /** Returns true for the error that V8, JavaScriptCore or SpiderMonkey throws when the stack is full. */
 export function isStackOverflow(error: unknown): boolean {

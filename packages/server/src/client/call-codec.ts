@@ -1,7 +1,7 @@
 import { decodePlain } from '@smalti/client/internal';
 import { BARRIER, type FeedSubject } from '@smalti/collections/internal/backend';
 import { type Codec, SmaltiError } from '@smalti/core';
-import { exceedsValueLimit, TOO_MANY_VALUES } from '@smalti/core-internal';
+import { TOO_MANY_VALUES } from '@smalti/core-internal';
 import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
 import {
   type KvTransaction,
@@ -11,6 +11,7 @@ import {
   MAX_ANSWER_BYTES,
 } from '@smalti/keyspace/internal';
 import { type NodeService, usesKeyspace } from '@smalti/node/internal';
+import { hasTooManyCustomValues } from './custom-values.ts';
 import { isOverLimit } from './query-limiter.ts';
 
 /**
@@ -117,7 +118,7 @@ function decodeCustom(
   bytes: Uint8Array,
 ): unknown {
   const subject = codec === 'commands' ? 'command' : 'query';
-  if (exceedsValueLimit(checkedMachine.inner[codec], bytes)) throw invalid(subject, TOO_MANY_VALUES);
+  if (hasTooManyCustomValues(checkedMachine.inner[codec], bytes)) throw invalid(subject, TOO_MANY_VALUES);
   return decodeOrThrow(subject, () => checkedMachine[codec].decode(new Uint8Array(bytes)), true);
 }
 
