@@ -12,6 +12,7 @@ import {
   PEER_PORT_ADVICE,
   PROXY_ADVICE,
 } from './socket-errors.ts';
+import { SELF_SIGNED_SETTINGS, TLS_VERSIONS } from './tls-settings.ts';
 import { commonSettings, LANE_PATHS, writeZeroMask } from './ws-settings.ts';
 
 /** The URL scheme of a connection: `wss` with TLS, and `ws` without. */
@@ -162,11 +163,11 @@ export class Dialler {
 
   #tlsSettings(): object {
     const tls = this.#tls;
-    if (!tls) return { rejectUnauthorized: false, minVersion: 'TLSv1.3' };
+    if (!tls) return { ...SELF_SIGNED_SETTINGS, rejectUnauthorized: false };
     return {
       cert: tls.cert,
       key: tls.key,
-      minVersion: 'TLSv1.3',
+      ...TLS_VERSIONS,
       rejectUnauthorized: tls.verify ?? true,
       ...(tls.ca === undefined ? {} : { ca: tls.ca }),
       ...(tls.servername === undefined ? {} : { servername: tls.servername }),

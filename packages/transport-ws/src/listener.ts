@@ -15,6 +15,7 @@ import { createServer } from './node-http.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
 import { selfSignedCertificate } from './self-signed-certificate.ts';
 import { isConnectionLoss } from './socket-errors.ts';
+import { SELF_SIGNED_SETTINGS, TLS_VERSIONS, tryHandshake, unusableTlsError } from './tls-settings.ts';
 import { checkKeyPair, commonSettings, LANE_PATHS } from './ws-settings.ts';
 
 /** The maximum size of an HTTP request's headers, in bytes. */
@@ -32,6 +33,8 @@ const WRONG_PORT_ADVICE =
 /** The dependencies of a {@link Listener}. */
 export interface ListenerDeps {
   readonly tls: WsTlsOptions | undefined;
+  /** True if the node prefers plain text, and so can run on a host whose TLS is unusable. */
+  readonly plaintext: boolean;
   readonly maxMessageBytes: number;
   readonly admission: Admission;
   readonly onRejected: OnRejected;
@@ -84,9 +87,11 @@ export class Listener {
   /**
    * Starts listening, and returns the port.
    *
-   * @throws SmaltiError `ADDRESS_IN_USE`, or `BAD_OPTION` if the address does not belong to this machine.
+   * @throws SmaltiError `ADDRESS_IN_USE`, or `BAD_OPTION` if the address does not belong to this machine, or
+   * this host cannot encrypt links.
    */
   async listen(at: HostPort): Promise<number> {
+    if (this.#tls === null) await this.#makeSelfSignedServer();
     await new Promise<void>((resolve, reject) => {
       // Once the server is listening, errors are failed accepts. They can be ignored, because the peer dials
       // again.
@@ -133,17 +138,19 @@ export class Listener {
   #makeServer(): NetServer {
     const { tls } = this.#deps;
     if (tls) {
-      const server = this.#makeTlsServer(tls);
+      checkKeyPair(tls);
+      const { requestCert = false } = tls;
+      const options = { ...toTlsOptions(tls), requestCert, rejectUnauthorized: requestCert, noDelay: true };
+      const server = createTlsServer(options);
+      this.#serveTls(server, tls);
       return server.on('connection', (socket: Socket) => this.#admit(socket));
     }
     return createNetServer({ noDelay: true }, (socket) => {
       if (!this.#admit(socket)) return;
       socket.once('data', (first: Buffer) => {
         socket.pause().unshift(first);
-        if (first[0] === TLS_HANDSHAKE_BYTE) {
-          // The certificate is made on first use, so that it does not delay the start.
-          (this.#tls ?? this.#makeTlsServer(selfSignedCertificate())).emit('connection', socket);
-        } else {
+        if (first[0] === TLS_HANDSHAKE_BYTE && this.#tls !== null) this.#tls.emit('connection', socket);
+        else {
           this.#http.emit('connection', socket);
           socket.resume();
         }
@@ -151,10 +158,20 @@ export class Listener {
     });
   }
 
-  #makeTlsServer(tls: WsTlsOptions): TlsServer {
-    const { requestCert = false } = tls;
-    const options = { ...toTlsOptions(tls), requestCert, rejectUnauthorized: requestCert, noDelay: true };
-    const server = createTlsServer(options, (socket) => {
+  async #makeSelfSignedServer(): Promise<void> {
+    try {
+      const certificate = selfSignedCertificate();
+      const { cert, key } = certificate;
+      const server = createTlsServer({ ...SELF_SIGNED_SETTINGS, cert, key, noDelay: true });
+      await tryHandshake(server);
+      this.#serveTls(server, certificate);
+    } catch (error) {
+      if (!this.#deps.plaintext) throw unusableTlsError(error);
+    }
+  }
+
+  #serveTls(server: TlsServer, { cert }: WsCertificate): void {
+    server.on('secureConnection', (socket) => {
       // A TLS socket is a different object from the admitted TCP socket, so it needs its own error listener.
       socket.on('error', () => socket.destroy());
       this.#http.emit('connection', socket);
@@ -165,8 +182,7 @@ export class Listener {
       socket.destroy();
     });
     this.#tls = server;
-    this.#certificate = tls.cert;
-    return server;
+    this.#certificate = cert;
   }
 
   #admit(socket: Socket): boolean {
@@ -210,7 +226,7 @@ function toTlsOptions({ cert, key, ca }: WsTlsOptions): SecureContextOptions {
     cert: Buffer.from(cert),
     key: Buffer.from(key),
     ...(ca === undefined ? {} : { ca: Buffer.from(ca) }),
-    minVersion: 'TLSv1.3',
+    ...TLS_VERSIONS,
   };
 }
 

@@ -50,9 +50,13 @@ export function checkKeyPair({ cert, key }: WsCertificate): void {
     if (new X509Certificate(chain).checkPrivateKey(createPrivateKey(secret))) return;
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new SmaltiError('BAD_OPTION', `the certificate or its key is invalid: ${why}`, {
-      cause: error,
-    });
+    throw new SmaltiError(
+      'BAD_OPTION',
+      `the certificate or its key is invalid, or this host's TLS policy forbids it: ${why}`,
+      {
+        cause: error,
+      },
+    );
   }
   throw new SmaltiError('BAD_OPTION', 'the key does not match the certificate: give a matching pair');
 }
