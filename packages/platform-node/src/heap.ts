@@ -45,6 +45,9 @@ const MIB = 1024 * 1024;
  */
 const GC_TRIGGER_BYTES = 72 * MIB;
 
+/** The semi-space of V8's other young collector, `--minor-ms`. Its young generation has two, not three. */
+const MINOR_MS_SEMI_SPACE_MIB = 72;
+
 const HOST_MEMORY_BYTES = hostMemory(totalmem(), process.constrainedMemory?.() ?? 0);
 
 let lastResidentBytes = 0;
@@ -104,7 +107,9 @@ function usedBytesInSpaces(counts: (space: string) => boolean): number {
 }
 
 /**
- * Returns the size of V8's old generation: its heap limit minus three semi-spaces.
+ * Returns the size of V8's old generation. V8 reports only its sum with the young generation, so this
+ * repeats how V8 divides the heap. A size in `options` counts only if it fits `limit`, because a program may
+ * have changed `NODE_OPTIONS` since its start.
  *
  * @param machine the memory of the machine or container, from which V8 derives the default semi-space.
  * @param workerYoungMiB the size of the young generation if this thread is a `Worker`. A flag in `options`
@@ -116,16 +121,33 @@ export function oldGenerationLimit(
   machine: number,
   workerYoungMiB?: number,
 ): number {
-  const given = options.flatMap((option) => /^--max[-_]semi[-_]space[-_]size=(\d+)$/.exec(option)?.[1] ?? []);
-  const withoutFlagMiB = workerYoungMiB ? workerYoungMiB / 3 : defaultSemiSpaceMiB(machine);
-  // V8 ignores a flag of 0.
-  const semiSpaceMiB = roundUpToPowerOfTwo(Number(given.at(-1)) || withoutFlagMiB);
-  return Math.max(limit / 4, limit - 3 * semiSpaceMiB * MIB);
+  const text = options.join(' ').replaceAll('_', '-').replaceAll('"', '');
+  const has = (flag: string): boolean => new RegExp(`(^| )--?${flag}( |$)`).test(text);
+  // The last flag wins, and V8 ignores a size of 0.
+  const sizeOf = (flag: string): number =>
+    Number([...text.matchAll(new RegExp(`-${flag}[= ]([\\d.]+)`, 'g'))].at(-1)?.[1] ?? 0);
+  const limitMiB = limit / MIB;
+  const heapMiB = sizeOf('max-heap-size');
+  const oldMiB =
+    Math.floor(((machine / MIB) * sizeOf('max-old-space-size-percentage')) / 100) ||
+    sizeOf('max-old-space-size');
+  // With both sizes, the young generation gets the rest, rounded up.
+  if (oldMiB > 0 && oldMiB < heapMiB && heapMiB <= limitMiB && limitMiB < 2 * heapMiB) return oldMiB * MIB;
+
+  const givenMiB = has('(optimize-for-size|lite-mode)') ? 1 : sizeOf('max-semi-space-size');
+  let defaultMiB = workerYoungMiB ? workerYoungMiB / 3 : defaultSemiSpaceMiB(machine / MIB / 4);
+  if (heapMiB === limitMiB) defaultMiB = defaultSemiSpaceMiB(heapMiB);
+  const youngMiB = has('minor-ms')
+    ? 2 * (givenMiB || MINOR_MS_SEMI_SPACE_MIB)
+    : 3 * roundUpToPowerOfTwo(givenMiB || defaultMiB);
+  if (oldMiB + youngMiB === limitMiB) return oldMiB * MIB;
+  // An unseen flag may have made the young generation smaller.
+  return Math.max(limit / 4, limit - youngMiB * MIB);
 }
 
-/** V8 gives a semi-space 1/128 of the machine's memory, but at least 2 MiB and at most 32 MiB. */
-function defaultSemiSpaceMiB(machine: number): number {
-  return Math.min(32, Math.max(2, machine / MIB / 128));
+/** V8 gives a semi-space 1/32 of the heap, but at least 2 MiB and at most 32 MiB. */
+function defaultSemiSpaceMiB(heapMiB: number): number {
+  return Math.min(32, Math.max(2, heapMiB / 32));
 }
 
 function roundUpToPowerOfTwo(value: number): number {

@@ -33,6 +33,17 @@ describe('the heap of a process', () => {
     [536, 1_024, [], 512],
     [1_072, 2_048, [], 1_024],
     [2_144, 4_096, [], 2_048],
+    // A program that fills the heap ends just below these sizes.
+    [70, 24_000, ['--max-heap-size=70'], 58],
+    [128, 24_000, ['"--max_heap_size=128"'], 116],
+    [140, 256, ['--max-heap-size=140'], 116],
+    [600, 24_000, ['--max-heap-size=600'], 504],
+    [256, 24_000, ['--max-heap-size=256', '--max-semi-space-size=24'], 160],
+    [120, 24_000, ['--max-old-space-size=24'], 24],
+    // The program has set these for its children.
+    [4_192, 24_000, ['--max-old-space-size=512'], 4_096],
+    [4_192, 24_000, ['--max-heap-size=128'], 4_096],
+    [608, 24_000, ['--max-old-space-size=600'], 512],
     // If the semi-space size is impossibly large, the old generation is taken to be a quarter of the limit.
     [560, 24_000, ['--max-semi-space-size=1000'], 140],
   ])('finds the old generation in a limit of %d MiB on %d MiB with %j', (limit, machine, options, old) => {
@@ -40,14 +51,19 @@ describe('the heap of a process', () => {
   });
 
   // This fails if a release of V8 sizes its generations in another way.
-  it.each([[[]], [['--max-semi-space-size=0']], [['--max-semi-space-size=24']]])(
-    'finds the old generation of a process with %j',
-    (flags) => {
-      const program = `import(${HEAP_MODULE}).then(({ processHeap }) => console.log(String(processHeap.limit)));`;
-      const output = execFileSync(process.execPath, ['--max-old-space-size=512', ...flags, '-e', program]);
-      expect(Number(output)).toBe(512 * MIB);
-    },
-  );
+  it.each([
+    [[]],
+    [['--max-semi-space-size=0']],
+    [['--max-semi-space-size=24']],
+    [['--max-heap-size=1000']],
+    [['--minor-ms']],
+    [['--optimize-for-size']],
+    [['--max-old-space-size=0', '--max-heap-size=560', '--max-semi-space-size=16']],
+  ])('finds the old generation of a process with %j', (flags) => {
+    const program = `import(${HEAP_MODULE}).then(({ processHeap }) => console.log(String(processHeap.limit)));`;
+    const output = execFileSync(process.execPath, ['--max-old-space-size=512', ...flags, '-e', program]);
+    expect(Number(output)).toBe(512 * MIB);
+  });
 
   it('is limited only by the machine under Bun', () => {
     const program = `process.versions.bun = '1.5.0';
