@@ -29,7 +29,7 @@ export function explainDenial(error: unknown): string | null {
     const { permission = cause.syscall && 'Net', resource } = cause;
     const flag = FLAG_BY_PERMISSION[permission ?? ''];
     if (flag === undefined)
-      return `Node's permission model denies a call (${cause.message}): start Node.js without --permission`;
+      return `Node's permission model denies a call (${cause.message}): start Node.js without --permission and --permission-audit`;
     return flag.includes('-fs-') && resource
       ? `Node's permission model denies access to ${resource}: start Node.js with ${flag} for that path`
       : `Node's permission model denies access: start Node.js with ${flag}`;

@@ -1,5 +1,6 @@
 /* Lets a start under `node --permission` fail with the flag to add or drop. */
 import { fsyncSync } from 'node:fs';
+import net from 'node:net';
 import { SmaltiError } from '@smalti/core';
 import { explainDenial } from '@smalti/platform-node/internal';
 
@@ -20,15 +21,26 @@ export function checkPermissions({ logDirectory, listens }: NodeNeeds): void {
   if (process.permission === undefined) return;
   // No flag allows fsync, so this comes before the errors that ask for flags.
   if (logDirectory !== null && isSyncDisabled()) {
-    const text = `the data directory ${logDirectory} needs fsync, which Node's permission model disables: start Node.js without --permission, or run the node in another process and connect as a client`;
+    const text = `the data directory ${logDirectory} needs fsync, which Node's permission model disables: start Node.js without --permission and --permission-audit, or run the node in another process and connect as a client`;
     throw new SmaltiError('STORAGE_ACCESS', text, { details: { path: logDirectory } });
   }
-  // A denied `listen` throws outside its caller, and ends the process. Releases without the flag allow all
-  // sockets.
-  if (listens && process.allowedNodeEnvironmentFlags.has('--allow-net') && !process.permission.has('net')) {
+  // A denied `listen` throws outside its caller, and ends the process.
+  if (listens && !process.permission.has('net') && isBindDenied()) {
     const text =
       "the node cannot listen, because Node's permission model denies it: start Node.js with --allow-net";
     throw new SmaltiError('BAD_OPTION', text);
+  }
+}
+
+/** Under `--permission-audit` the process lacks the permission too, but the call succeeds. */
+function isBindDenied(): boolean {
+  // Before Node.js 26.4, no call reports the denial to its caller.
+  if (net.BoundSocket === undefined) return !process.execArgv.includes('--permission-audit');
+  try {
+    new net.BoundSocket({ host: '127.0.0.1', port: 0 }).close();
+    return false;
+  } catch (error) {
+    return explainDenial(error) !== null;
   }
 }
 

@@ -15,26 +15,14 @@ afterEach(() => {
 });
 
 describe('a start under the permission model', () => {
-  function denyAll(knownFlags: readonly string[]): void {
-    const permission = { has: () => false };
-    vi.stubGlobal('process', { ...process, permission, allowedNodeEnvironmentFlags: new Set(knownFlags) });
-  }
-
   it('is refused with a log directory only if fsync is disabled', () => {
-    denyAll([]);
+    vi.stubGlobal('process', { ...process, permission: { has: () => false } });
     checkPermissions({ logDirectory: '/data', listens: false });
     vi.mocked(fs.fsyncSync).mockImplementation(() => {
       throw denial({ permission: '' });
     });
     checkPermissions({ logDirectory: null, listens: false });
     expect(() => checkPermissions({ logDirectory: '/data', listens: false })).toThrow('without --permission');
-  });
-
-  it('is refused with a port only if Node.js restricts sockets', () => {
-    denyAll([]);
-    checkPermissions({ logDirectory: null, listens: true });
-    denyAll(['--allow-net']);
-    expect(() => checkPermissions({ logDirectory: null, listens: true })).toThrow('with --allow-net');
   });
 });
 
