@@ -3,7 +3,7 @@
  * rows, and a resent write would be applied twice.
  */
 import type { Context } from 'hono';
-import { badRequest } from './http-error.ts';
+import { badRequest, HttpError } from './http-error.ts';
 import { queryParts } from './parameters.ts';
 import type { HttpEnv } from './raw-path.ts';
 import { readBody } from './read-body.ts';
@@ -32,6 +32,8 @@ const MAX_EMPTY_BODY_BYTES = 16;
 const CACHE_BUSTER_PATTERN = /^_=\d+$/;
 /** These values of `Content-Encoding` leave the body as it is. Some clients put the charset there. */
 const PLAIN_ENCODING_PATTERN = /^(?:identity|utf-?8)?$/i;
+/** Node.js removes only the chunks, and leaves any other transfer coding in the body. */
+const PLAIN_TRANSFER_PATTERN = /^(?:identity\s*,\s*)?chunked$/i;
 
 /** Wraps a handler, and responds with 400 to a request that has any other part. */
 export function acceptsOnly(
@@ -78,6 +80,11 @@ function checkHeaders({ env }: Context<HttpEnv>, { isConditional, repeat }: Know
   };
   if (!PLAIN_ENCODING_PATTERN.test(headers['content-encoding'] ?? ''))
     refuse(['Content-Encoding'], 'is not supported: send the body without an encoding');
+  if (!PLAIN_TRANSFER_PATTERN.test(headers['transfer-encoding'] || 'chunked')) {
+    // RFC 9112, section 6.1, asks for this status.
+    const text = 'the header Transfer-Encoding supports only chunked: send the body without another coding';
+    throw new HttpError(501, 'BAD_REQUEST', text, 'not-applied');
+  }
   // RFC 9110, section 14.5: the partial content would replace the whole value.
   refuse(['Content-Range'], 'is not supported: send the whole value');
   if (repeat === 'harmless') return;

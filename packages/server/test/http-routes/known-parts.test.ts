@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { request as httpRequest } from 'node:http';
 import { silentLogger } from '@smalti/core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
@@ -62,4 +64,18 @@ it('accepts what HTTP clients send in place of nothing', async () => {
   expect(await send('PUT /kv/a', { 'content-encoding': 'UTF-8' }, '2')).toBe('204 ');
   expect(await send('GET /kv/a?_=1799566404000')).toBe('200 2');
   expect(await send('DELETE /kv/a', {}, '[]')).toBe('204 ');
+});
+
+it.each([
+  ['gzip, chunked', 501],
+  [['deflate', 'chunked'], 501],
+  ['gzip', 400],
+  ['Chunked', 204],
+  ['identity, chunked', 204],
+])('answers a body with the transfer coding %j with %d', async (coding, status) => {
+  const { applied } = group;
+  const headers = { 'transfer-encoding': coding };
+  const sent = httpRequest(`${url}/kv/coded`, { method: 'PUT', headers, agent: false }).end('1');
+  const [response] = await once(sent, 'response');
+  expect([response.resume().statusCode, group.applied > applied]).toEqual([status, status === 204]);
 });
