@@ -1,6 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { Server, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -105,9 +113,10 @@ it('is not shared with a process without SQLite, whichever comes first', async (
 });
 
 describe.runIf(process.platform === 'linux').each([
-  { host: 'with flock', path: process.env.PATH, lockFile: '.smalti-lock.flock' },
-  { host: 'without flock', path: '/nowhere', lockFile: '.smalti-lock.sock' },
-])('on a host $host', ({ path, lockFile }) => {
+  { host: 'with flock', path: process.env.PATH },
+  { host: 'without flock', path: '/nowhere' },
+])('on a host $host', ({ path }) => {
+  const lockFile = '.smalti-lock.flock';
   /** Gives a process abstract sockets of its own, as a network namespace does. */
   const IN_CONTAINER = `const net = await import('node:net');
     const { listen } = net.Server.prototype;
@@ -133,19 +142,24 @@ describe.runIf(process.platform === 'linux').each([
     expect((await lockElsewhere([], IN_CONTAINER)).answer).toBe('held');
   });
 
-  it.runIf(lockFile.endsWith('.flock')).each([
+  it.each([
     ['cannot be started', `throw Object.assign(new Error('spawn EAGAIN'), { code: 'EAGAIN' })`],
-    ['is killed', `return spawn('sh', ['-c', 'kill -9 $$'], options)`],
-  ])('keeps out another container whose flock %s', async (_, failure) => {
-    const held = await lock();
-    readFileSync(join(folder, '.smalti-lock'));
-    const setUp = `${IN_CONTAINER};
-      const { default: processes } = await import('node:child_process');
+    ['is killed', `return spawn('/bin/sh', ['-c', 'kill -9 $$'], options)`],
+  ])('fails for now, and takes no weaker lock, if it needs flock and that %s', async (_, failure) => {
+    const setUp = `const { default: processes } = await import('node:child_process');
       const { spawn } = processes;
       processes.spawn = (program, args, options) => { ${failure} };
       (await import('node:module')).syncBuiltinESMExports()`;
-    expect((await lockElsewhere([], setUp)).answer).toBe('full');
-    expect((await lockElsewhere([], IN_CONTAINER)).answer).toBe('locked');
+    expect((await lockElsewhere(['--no-experimental-ffi'], setUp)).answer).toBe('full');
+    expect(readdirSync(folder)).toEqual(['.smalti-lock']);
+  });
+
+  it("leaves the next holder's marker alone after its directory was moved", async () => {
+    const moved = await lock(join(folder, 'data'));
+    renameSync(join(folder, 'data'), join(folder, 'old'));
+    const held = await lock(join(folder, 'data'));
+    await new Promise((resolve) => moved.release(resolve));
+    expect(readdirSync(join(folder, 'data'))).toContain(lockFile);
     await new Promise((resolve) => held.release(resolve));
   });
 

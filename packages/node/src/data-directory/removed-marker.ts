@@ -32,12 +32,12 @@ export async function markRemoved(data: string, cluster: string): Promise<void> 
  * Empties a directory that is marked as removed. If a node in this directory was ever removed from a cluster,
  * returns that cluster's id, and otherwise null. The new node must join that cluster, and never bootstrap
  * another.
- * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running.
+ * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running; `STORAGE_ACCESS` if that is unknown.
  */
-export async function renewIfRemoved(data: string): Promise<string | null> {
+export async function renewIfRemoved(data: string, allowUnlockedDirectory = false): Promise<string | null> {
   const aside = join(data, NODE_FOLDERS.beforeRemoval);
   if ((await readClusterId(data)) === null) return readClusterId(aside);
-  const release = await lockDirectory(data, NODE_LOCK, 'a node');
+  const release = await lockDirectory(data, NODE_LOCK, 'a node', allowUnlockedDirectory);
   try {
     // Another process may have emptied the directory before this one got the lock.
     if ((await readClusterId(data)) === null) return await readClusterId(aside);

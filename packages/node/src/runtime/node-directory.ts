@@ -62,7 +62,9 @@ export class NodeDirectory {
     await watch.during(refuseRunningRestore(settings.data));
     await watch.during(refuseUnfinished(settings.data, dataName));
     await watch.during(refuseAbandoned(settings.data, dataName));
-    const pinned = settings.ephemeral ? await watch.during(renewIfRemoved(settings.data)) : null;
+    const pinned = settings.ephemeral
+      ? await watch.during(renewIfRemoved(settings.data, settings.allowUnlockedDirectory))
+      : null;
     await refuseUnreachable(settings, logger);
     await refuseJoiningItself(settings, logger);
     return settings.cluster ?? pinned;

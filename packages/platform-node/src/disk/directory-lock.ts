@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { type DiskCallback, DiskError, type DiskLock } from '@smalti/core';
 import { nextTick } from '../real-timers.ts';
 import { isResourceError, toDiskError } from './disk-errors.ts';
-import { type FileLock, lockFile } from './file-lock.ts';
+import { type FileLock, lockFile, pinFileLock } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
-import { lockAgainstReads } from './read-proof-lock.ts';
+import { lockAgainstReads, type Occupied } from './read-proof-lock.ts';
 import { retryFileCall } from './retry.ts';
 import { isSocketHeld, lockSocket } from './socket-lock.ts';
 
@@ -15,7 +15,8 @@ import { isSocketHeld, lockSocket } from './socket-lock.ts';
  * A directory lock consists of three locks, acquired in this order and released in reverse:
  * - a POSIX lock on a file in the directory, which is visible to every process that can see the directory;
  * - a socket, which can be inspected, and is the only lock on file systems without locks;
- * - a lock that survives the holder's own reads of the directory, which release the first.
+ * - a marker, which survives the holder's own reads of the directory. Those release the first lock, unless
+ *   the holder could pin it.
  *
  * A separate file names the holder. It is used only for messages, and is trusted only while the lock is held.
  */
@@ -116,13 +117,14 @@ async function acquire(folder: string, name: string): Promise<DiskLock> {
   }
   if (file.state === 'taken') throw await lockedError(found, folder, name);
   const parts: Part[] = file.state === 'held' ? [file] : [];
-  const hold = async (part: Part | null): Promise<void> => {
-    if (part === null) throw await lockedError(found, folder, name);
+  const hold = async (part: Part | Occupied | null): Promise<void> => {
+    if (part === null || 'untested' in part) throw await lockedError(found, folder, name, part?.untested);
     parts.unshift(part);
   };
   try {
     await hold(await lockSocket(found, name));
     if (!isCompanionLock(name)) {
+      if (file.state === 'held') await hold(await pinFileLock(path));
       await hold(await lockAgainstReads(path));
       const note = join(folder, name);
       await writeHolder(note, name);
@@ -174,11 +176,20 @@ function createDiskLock(key: string, parts: readonly Part[]): DiskLock {
 }
 
 /** The cause tells a node whether its own store can be the holder. */
-async function lockedError(found: BigIntStats, folder: string, name: string): Promise<DiskError> {
+async function lockedError(
+  found: BigIntStats,
+  folder: string,
+  name: string,
+  untested?: Occupied['untested'],
+): Promise<DiskError> {
   const cause = { isHeldHere: heldLocks.has(keyOf(found, name)) };
   const noted = isCompanionLock(name) ? name.slice(0, -COMPANION_SUFFIX.length) : name;
   const holder = await identifyHolder(folder, noted, cause.isHeldHere);
-  return new DiskError('locked', name, `${holder.name} holds it`, cause);
+  const text = untested
+    ? `${holder.name} may hold it, and this host cannot test that (${untested.failure}). If that process has ` +
+      `ended, or this directory is a copy, delete ${untested.marker}`
+    : `${holder.name} holds it`;
+  return new DiskError('locked', name, text, cause);
 }
 
 async function identifyHolder(folder: string, name: string, isHeldHere: boolean): Promise<LiveHolder> {

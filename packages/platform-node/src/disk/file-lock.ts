@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
+import { setTimeout } from '../real-timers.ts';
+import { hasLibc, setByteLock } from './lock-calls.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 
 /*
@@ -9,8 +11,8 @@ import { PRIVATE_FILE } from './private-modes.ts';
  * to every process that can see the file, in any namespace and, on a network file system, on any host. SQLite
  * also refuses the lock to a second connection in the same process.
  *
- * POSIX releases such a lock when the process closes any descriptor of the file. Only SQLite may therefore
- * open the file, and the holder's name must be stored elsewhere.
+ * POSIX releases such a lock when the process closes any descriptor of the file. Only the holder may
+ * therefore open the file, and its name must be stored elsewhere.
  */
 
 /** The result of an attempt to lock a file. */
@@ -24,9 +26,14 @@ export type FileLock =
 const SQLITE_BUSY = 5;
 const SQLITE_CORRUPT = 11;
 const SQLITE_NOTADB = 26;
+/** SQLite briefly takes a read lock on this byte before any other lock. The offset is part of its file format. */
+const SQLITE_PENDING_BYTE = 0x4000_0000;
+/** The pauses after each failed attempt to lock that byte, in milliseconds. */
+const PIN_PAUSES_MS = [1, 10, 100, 1_000, 0];
 
 /** Keeps this process's locks alive: an unreferenced database would be garbage-collected and closed. */
 const heldDatabases = new Set<DatabaseSync>();
+const pinnedFiles = new Set<fs.promises.FileHandle>();
 
 const NO_SQLITE =
   'this Node.js has no node:sqlite: use a build that includes it, without --no-experimental-sqlite';
@@ -58,6 +65,30 @@ export function lockFile(file: string): FileLock {
     // With `recursive`, Node.js retries while a virus scanner has the new file open.
     fs.rmSync(unknown, { force: true, recursive: true, maxRetries: 5 });
   }
+}
+
+/**
+ * Makes a held lock survive the closing of other descriptors, if the runtime and the file system allow that.
+ * Returns null if another process has the lock after all. The caller must then release the lock itself,
+ * and likewise right after it has released the pin.
+ */
+export async function pinFileLock(file: string): Promise<{ release(): Promise<void> } | null> {
+  if (!hasLibc()) return { release: async () => {} };
+  // The file stays open even if it cannot be pinned, because closing it would release SQLite's lock.
+  const handle = await fs.promises.open(file, 'r+');
+  pinnedFiles.add(handle);
+  const release = async (): Promise<void> => {
+    // A child that another thread is starting shares the open file, and would prolong the lock.
+    setByteLock(handle.fd, SQLITE_PENDING_BYTE, false);
+    pinnedFiles.delete(handle);
+    await handle.close().catch(() => {});
+  };
+  for (const pauseMs of PIN_PAUSES_MS) {
+    if (setByteLock(handle.fd, SQLITE_PENDING_BYTE, true) !== 'taken') return { release };
+    await new Promise<void>((resolve) => setTimeout(resolve, pauseMs));
+  }
+  await release();
+  return null;
 }
 
 function tryLock(sqlite: typeof import('node:sqlite'), file: string): FileLock {

@@ -24,7 +24,7 @@ const PROBE_TIMEOUT_MS = 1000;
  * The socket path limit of macOS and the BSDs. A longer path is rejected, or truncated so that different
  * locks collide.
  */
-const MAX_SOCKET_PATH_BYTES = 103;
+export const MAX_SOCKET_PATH_BYTES = 103;
 
 const NO_UNIX_SOCKETS =
   'the lock needs Unix sockets, which this process may not use: allow AF_UNIX, for example in RestrictAddressFamilies of systemd';
@@ -101,23 +101,34 @@ async function replaceStaleSocket(address: string): Promise<Server | null> {
   return await listen(address);
 }
 
-/** Returns true if a live socket has the address. */
-export function isListening(address: string): Promise<boolean> {
+/** Returns false only if no live socket has the address. */
+async function isListening(address: string): Promise<boolean> {
+  const answer = await probeSocket(address);
+  return answer !== 'ECONNREFUSED' && answer !== 'ENOENT';
+}
+
+/**
+ * Connects to an address, and returns `listening` or the code of the error.
+ *
+ * @throws if this process may not use Unix sockets, or lacks file descriptors or memory.
+ */
+export function probeSocket(address: string): Promise<string> {
   const socket = connect(address);
   return new Promise((resolve, reject) => {
-    const answer = (alive: boolean): void => {
+    const answer = (result: string): void => {
       socket.removeAllListeners();
       socket.on('error', () => {});
       socket.destroy();
-      resolve(alive);
+      resolve(result);
     };
-    socket.setTimeout(PROBE_TIMEOUT_MS, () => answer(true));
-    socket.once('connect', () => answer(true));
+    socket.setTimeout(PROBE_TIMEOUT_MS, () => answer('listening'));
+    socket.once('connect', () => answer('listening'));
     socket.once('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EAFNOSUPPORT') reject(new Error(NO_UNIX_SOCKETS, { cause: error }));
-      // `EAGAIN` means that the holder's backlog is full.
-      else if (isResourceError(error) && error.code !== 'EAGAIN') reject(error);
-      else answer(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT');
+      // The holder's backlog is full.
+      else if (error.code === 'EAGAIN') answer('listening');
+      else if (isResourceError(error)) reject(error);
+      else answer(error.code ?? error.message);
     });
   });
 }
