@@ -161,7 +161,7 @@ export class Listener {
   async #makeSelfSignedServer(): Promise<void> {
     try {
       const certificate = selfSignedCertificate();
-      const { cert, key } = certificate;
+      const [cert, key] = [Buffer.from(certificate.cert), Buffer.from(certificate.key)];
       const server = createTlsServer({ ...SELF_SIGNED_SETTINGS, cert, key, noDelay: true });
       await tryHandshake(server);
       this.#serveTls(server, certificate);

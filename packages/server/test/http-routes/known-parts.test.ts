@@ -74,7 +74,7 @@ it.each([
   ['identity, chunked', 204],
 ])('answers a body with the transfer coding %j with %d', async (coding, status) => {
   const { applied } = group;
-  const headers = { 'transfer-encoding': coding };
+  const headers: Record<string, string | string[]> = { 'transfer-encoding': coding };
   const sent = httpRequest(`${url}/kv/coded`, { method: 'PUT', headers, agent: false }).end('1');
   const [response] = await once(sent, 'response');
   expect([response.resume().statusCode, group.applied > applied]).toEqual([status, status === 204]);
