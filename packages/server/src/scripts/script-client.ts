@@ -1,3 +1,4 @@
+import type { KvResult } from '@smalti/keyspace';
 import type { KvStep, ScriptHost } from '@smalti/keyspace/internal';
 import { TABLE } from '../resp/commands/table.ts';
 import { type Call, fitsArity, type Render, type RespCommand } from '../resp/context/command.ts';
@@ -115,6 +116,7 @@ export class ScriptClient {
   #run(command: RespCommand, words: readonly string[]): string {
     const host = this.#host;
     let later = NOT_ALLOWED_ERROR;
+    let previous: KvResult | undefined;
     const call: Call = {
       words,
       connection: this.#connection as unknown as ConnectionState,
@@ -126,7 +128,9 @@ export class ScriptClient {
         later = typeof reply === 'string' ? reply : this.#beginReply(reply);
       },
       collect(step: KvStep, render: Render) {
-        later = render(host.run(step), defaultRenderer(call)) ?? later;
+        const result = host.run(step);
+        later = render(result, defaultRenderer(call), previous) ?? later;
+        previous = result;
       },
     };
     return command.run(call) ?? later;

@@ -837,6 +837,10 @@ export const edgeCalls = splitLines(`
   INFO cluster
   CONFIG GET notify-keyspace-events
   COMMAND INFO nosuch
+  COMMAND LIST FILTERBY PATTERN ZRAN?
+  COMMAND LIST FILTERBY MODULE json
+  COMMAND LIST FILTERBY nosuch x
+  COMMAND LIST FILTERBY PATTERN
 `);
 
 const manyMembers = Array.from({ length: 5_000 }, (_, at) => `m${at}`);

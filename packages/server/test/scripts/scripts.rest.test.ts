@@ -197,3 +197,9 @@ it('knows the script of an EVAL with an argument that is too large', async () =>
   ];
   expect(await send(calls)).toEqual([expect.stringContaining('-ERR'), ':43']);
 });
+
+it('a script gets a rank with its score, which Redis 7.0 lacks', async () => {
+  const rankOf = (member: string) => evaluate(`return redis.call('zrank', 'z', '${member}', 'withscore')`);
+  const replies = await send([['ZADD', 'z', '1', 'a', '2.5', 'b'], rankOf('b'), rankOf('none')]);
+  expect(replies.slice(1)).toEqual(['*2\n:1\n"2.5"', '$-1']);
+});

@@ -2,6 +2,7 @@ import { calendarTimeOf, type KvService, timeOf } from '@smalti/node/internal';
 import type { MemberStatus } from '@smalti/raft';
 import { type Arguments, reject, withArgs } from '../arguments/arguments.ts';
 import { findKeys, hasKeys } from '../arguments/command-keys.ts';
+import { matchesKey } from '../arguments/glob.ts';
 import { type Call, fitsArity, type RespCommand, word } from '../context/command.ts';
 import { infoText } from '../execution/info-text.ts';
 import { subcommands } from '../execution/subcommands.ts';
@@ -30,7 +31,7 @@ export function serverCommands(table: () => CommandTable): readonly RespCommand[
       arity: -1,
       flags: ['loading', 'stale'],
       summary: 'Describes the supported commands.',
-      differs: 'Supports `COUNT`, `LIST`, `INFO`, `DOCS` and `GETKEYS`.',
+      differs: 'Supports `COUNT`, `LIST`, `INFO`, `DOCS` and `GETKEYS`. `LIST` cannot filter by `ACLCAT`.',
       hasSubcommands: true,
       run: commandSubcommands(table),
     },
@@ -165,9 +166,9 @@ function commandSubcommands(table: () => CommandTable): (call: Call) => string |
   const run = subcommands({
     count: { arity: 2, help: 'Return the number of commands.', run: () => integer(table().size) },
     list: {
-      arity: 2,
-      help: 'Return the names of all commands.',
-      run: (call) => set(namesIn(call).map(bulk), call.connection.protocol),
+      arity: -2,
+      help: '[FILTERBY (PATTERN <pattern>|MODULE <name>)]: Return the names of the commands.',
+      run: withArgs((_, args) => array(filterNames([...table().keys()], args).map(bulk))),
     },
     info: {
       arity: -2,
@@ -193,6 +194,16 @@ function commandSubcommands(table: () => CommandTable): (call: Call) => string |
     },
   });
   return (call) => (call.words.length === 1 ? describeAll(call, [...table().keys()]) : run(call));
+}
+
+function filterNames(names: readonly string[], args: Arguments): readonly string[] {
+  args.next();
+  if (args.left === 0) return names;
+  if (args.left !== 3 || !args.option('filterby')) reject();
+  const [filter, value] = [args.next().toLowerCase(), args.next().toLowerCase()];
+  if (filter === 'pattern') return names.filter((name) => matchesKey(value, name));
+  if (filter === 'aclcat') reject('ERR Smalti does not support ACL categories: filter by PATTERN');
+  return filter === 'module' ? [] : reject();
 }
 
 function getKeys(command: RespCommand | undefined, words: readonly string[]): string {

@@ -4,10 +4,10 @@ import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { parseRange, parseRangeOptions, type RangeCommand, type RangeKind } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
 import { NOT_A_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
-import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
-import { ask, askList } from '../execution/reads.ts';
+import { type Call, type Render, type RespCommand, word, wrongArity } from '../context/command.ts';
+import { ask, askBoth, askList } from '../execution/reads.ts';
 import { shapeRenderer, submit } from '../execution/writes.ts';
-import { array, bulk, double, nullArray } from '../protocol/reply.ts';
+import { array, bulk, double, failure, nullArray } from '../protocol/reply.ts';
 import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from '../protocol/shapes.ts';
 
 const oneKeySpec = { keys: [1, 1, 1], group: 'sorted-set' } as const;
@@ -87,7 +87,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
   {
     ...oneKeySpec,
     name: 'zrank',
-    arity: 3,
+    arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Returns the rank of a member, by ascending score.',
     run: (call) => rank(call, 'up'),
@@ -95,7 +95,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
   {
     ...oneKeySpec,
     name: 'zrevrank',
-    arity: 3,
+    arity: -3,
     flags: ['readonly', 'fast'],
     summary: 'Returns the rank of a member, by descending score.',
     run: (call) => rank(call, 'down'),
@@ -204,7 +204,17 @@ function removeCommand(name: string, summary: string, by: RangeKind): RespComman
 }
 
 function rank(call: Call, direction: 'up' | 'down'): string | null {
-  return ask(call, { op: 'zrank', key: word(call, 1), member: word(call, 2), direction });
+  const [name = '', key = '', member = '', option, ...more] = call.words;
+  const query = { op: 'zrank', key, member, direction } as const;
+  if (option === undefined) return ask(call, query);
+  if (more.length > 0) return failure(wrongArity(name.toLowerCase()));
+  if (option.toLowerCase() !== 'withscore') return SYNTAX_ERROR;
+  return askBoth(call, query, { op: 'zget', key, members: [member] }, (ranked, scored, plain) => {
+    if (scored.kind !== 'scored') return plain(scored);
+    const [found] = scored.members;
+    const { protocol } = call.connection;
+    return found ? array([plain(ranked), double(found.score, protocol)]) : nullArray(protocol);
+  });
 }
 
 function pop(call: Call, side: 'min' | 'max'): string | null {

@@ -6,9 +6,13 @@ import type { ConnectionState } from './connection-state.ts';
 
 /**
  * Converts a result to its reply, or returns null if the reply will be supplied later. `plain` is the default
- * renderer.
+ * renderer. `previous` is the result of the step before, for a command that has collected two.
  */
-export type Render = (result: KvResult, plain: (result: KvResult) => string) => string | null;
+export type Render = (
+  result: KvResult,
+  plain: (result: KvResult) => string,
+  previous?: KvResult,
+) => string | null;
 
 /**
  * A request size (for `Call.weigh`) that exceeds any connection's limit. Later requests then wait until the
@@ -54,7 +58,7 @@ export interface Call {
   unmute?(): void;
   /** Ends the connection after this reply. */
   hangUp(): void;
-  /** Collects the command as a step of a transaction. Absent if the command is sent on its own. */
+  /** Collects a step of a transaction. The `render` of the command's last step gives its reply. Absent if the command is sent on its own. */
   collect?(step: KvStep, render: Render): void;
   /** True if the command is only checked, as it is queued. */
   readonly isDryRun?: true;

@@ -169,7 +169,7 @@ class StepCall implements Call, Answer {
       result !== undefined && this.#render !== null,
       'a transaction must have a result for each step',
     );
-    return this.#render(result, defaultRenderer(this)) ?? '';
+    return this.#render(result, defaultRenderer(this), results[this.#stepIndex - 1]) ?? '';
   }
 
   // These methods can be no-ops, because `EXEC` sends all replies together.

@@ -1,3 +1,4 @@
+import { invariant } from '@smalti/core';
 import type { KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import { type KvPage, type KvStream, READ_BARRIER } from '@smalti/keyspace/internal';
 import type { Call, Render } from '../context/command.ts';
@@ -26,6 +27,26 @@ export function ask(call: Call, given: KvQuery, render?: Render): null | string 
       return defaultRenderer(call)(result);
     return { pieces: bulkPieces(result.value ?? ''), memory: 0, release: () => {} };
   });
+}
+
+/** Answers two queries whose costs are bounded, at one log position and with one reply. */
+export function askBoth(
+  call: Call,
+  first: Exclude<KvQuery, { op: 'scan' }>,
+  second: Exclude<KvQuery, { op: 'scan' }>,
+  render: (first: KvResult, second: KvResult, plain: Parameters<Render>[1]) => string,
+): null | string {
+  const query = inSelectedDb(call, first);
+  if (call.collect === undefined) {
+    const { service } = call.connection;
+    return ask(call, second, (result, plain) => render(service.machine.query(query), result, plain));
+  }
+  call.collect(query, (result, plain) => plain(result));
+  call.collect(inSelectedDb(call, second), (result, plain, previous) => {
+    invariant(previous !== undefined, 'each step must have a result');
+    return render(previous, result, plain);
+  });
+  return null;
 }
 
 /**
