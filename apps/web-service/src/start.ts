@@ -11,7 +11,7 @@ const firstPort = Number(process.env.PORT ?? 3001);
 const addresses = [3, 4, 5].map((offset) => `127.0.0.1:${firstPort + offset}`);
 
 const stopping = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => stopping.abort());
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stopping.abort());
 
 await Promise.all(
   addresses.map(async (address, i) => {

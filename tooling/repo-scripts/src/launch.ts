@@ -6,6 +6,7 @@
  */
 import { join } from 'node:path';
 import { buildQuietly } from './build-quietly.ts';
+import './end-with-caller.ts';
 import { replaceProcess } from './replace-process.ts';
 import { root } from './turbo.ts';
 
@@ -25,6 +26,9 @@ const SIMULATION_FILTER = '@smalti/simulation...';
 /** Makes Vitest import the build instead of the sources. */
 const USE_BUILD_ENV = { SMALTI_BUILT: '1' };
 
+/** `smalti start` does this itself. */
+const END_WITH_CALLER = `--import=${new URL('end-with-caller.ts', import.meta.url)}`;
+
 function thoroughTests(...args: readonly string[]): Command {
   return {
     build: [CLUSTER_PACKAGE, '@smalti/integration-tests...'],
@@ -37,8 +41,8 @@ function thoroughTests(...args: readonly string[]): Command {
 const COMMANDS: Readonly<Record<string, Command>> = {
   start: { build: [CLUSTER_PACKAGE], args: ['apps/node-cluster/dist/main.js', 'start'] },
   smalti: { build: [CLUSTER_PACKAGE], args: ['apps/node-cluster/dist/main.js'] },
-  example: { build: ['@smalti/web-service...'], args: ['apps/web-service/src/start.ts'] },
-  'example:seats': { build: ['./packages/smalti'], args: ['apps/seats/src/start.ts'] },
+  example: { build: ['@smalti/web-service...'], args: [END_WITH_CALLER, 'apps/web-service/src/start.ts'] },
+  'example:seats': { build: ['./packages/smalti'], args: [END_WITH_CALLER, 'apps/seats/src/start.ts'] },
   sim: {
     build: [SIMULATION_FILTER],
     args: ['--min-semi-space-size=64', '--max-semi-space-size=64', 'tooling/simulation/src/main.ts'],

@@ -4,6 +4,7 @@ import { ExitCode, type Output } from '../terminal/output.ts';
 import { takeOverSignals } from '../terminal/startup-signals.ts';
 import { prepare } from './prepare.ts';
 import { type ClusterSettings, Supervisor } from './supervisor.ts';
+import { watchWaitingCallers } from './waiting-callers.ts';
 
 /** A group on this machine. */
 export interface RunningCluster {
@@ -43,9 +44,16 @@ export async function clusterSettings({ machine, ...rest }: StartSettings): Prom
   return { ...rest, machineName: machine && (await declaredMachine(machine)).name };
 }
 
-/** Calls `stop` for each signal that asks this process to stop. */
+/** Calls `stop` for each signal that asks this process to stop, or if a signal has only reached its caller. */
 export function onStopSignal(stop: () => void): void {
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop());
+  const unwatch = watchWaitingCallers(stop);
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.on(signal, () => {
+      // The same signal may end the caller, and a second `stop` would kill the nodes.
+      unwatch();
+      stop();
+    });
+  }
   takeOverSignals();
 }
 
