@@ -204,6 +204,12 @@ describe('group messages', () => {
     expect(decodeMessage(bytes).body).toEqual({ ...EXAMPLES['vote-reply'], ...dates });
   });
 
+  it('report the memory that a checkpoint keeps', () => {
+    const body = { type: 'memory', used: 100, limit: 90, full: [], retained: 30 } as const;
+    const bytes = Buffer.from('0defbeadde8202060864105a281e', 'hex');
+    expect([Buffer.from(encode(0xdeadbeef, body)), decodeMessage(bytes).body]).toEqual([bytes, body]);
+  });
+
   it.each(Object.values(EXAMPLES))('$type round-trips', (body) => {
     const bytes = encode(0xdeadbeef, body);
     expect(withHexBytes(decodeMessage(bytes))).toEqual(withHexBytes({ cluster: 0xdeadbeef, body }));

@@ -24,6 +24,11 @@ const CALL_OVERHEAD_BYTES = 512;
  * Completions (commands that end a lease) may exceed the queue's memory limit by this fraction of the limit.
  */
 const RESERVED_SHARE = 1 / 8;
+/**
+ * A command stops waiting for a checkpoint when this share of its timeout is left. It is then refused for
+ * memory, or has time to commit from the reserve.
+ */
+const COMMIT_TIME_SHARE = 1 / 10;
 
 /** Called while the state machine is still at the log position at which the query was answered. */
 type OnAnswer<Result> = (answer: Answer<Result>) => void;
@@ -176,6 +181,7 @@ export class CallQueue<Command, Query, Result> {
       bytes,
       timeoutMs,
       mayAwaitVersion,
+      mayAwaitCheckpoint: timeoutMs > (call.options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS) * COMMIT_TIME_SHARE,
     });
     if (verdict === null) return false;
     if (verdict.refused !== null) {

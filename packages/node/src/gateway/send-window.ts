@@ -23,6 +23,8 @@ export interface OfferedCommand<Command> {
   readonly timeoutMs?: number;
   /** False once the command has waited long enough for a newer machine version. */
   readonly mayAwaitVersion: boolean;
+  /** False once the command has no time left to wait for the memory that a checkpoint keeps. Default true. */
+  readonly mayAwaitCheckpoint?: boolean;
   /** See {@link Gateway.admit}. */
   readonly isLimited?: boolean;
 }
@@ -63,11 +65,13 @@ export class SendWindow<Command> {
     bytes,
     timeoutMs,
     mayAwaitVersion,
+    mayAwaitCheckpoint = true,
     isLimited,
   }: OfferedCommand<Command>): Admitted<Command> | Refusal | null {
     if (this.#inFlightCount >= this.#size) return null;
     if (this.#inFlightCount > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return null;
     if (this.#handle.hasRoom?.(bytes, timeoutMs) === false) return null;
+    if (mayAwaitCheckpoint && this.#gateway.awaitsCheckpoint(command, isLimited)) return null;
     const verdict = this.#gateway.adaptAndAdmit(command, isLimited);
     if (verdict.refused === 'version' && mayAwaitVersion) return null;
     // The writes in flight may need less memory than is reserved for them.

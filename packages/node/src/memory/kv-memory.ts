@@ -21,6 +21,7 @@ export interface KvMemory {
     readonly voter: string;
     readonly bytes: number;
     readonly limit: number;
+    readonly retained?: number;
     readonly use?: MemoryUse;
   } | null;
   /**
@@ -53,10 +54,11 @@ export function memoryAdvice(memory: AdviceSource): string {
   return use !== undefined && full.length > 1 ? `on ${tightest?.voter}, ${advice}` : advice;
 }
 
-/** Returns why writes that need memory are refused and what to do, or null if no voter is full. */
+/** Returns why writes that need memory are refused and what to do, or null if no voter is full, or if a checkpoint has filled it only for a while. */
 export function memoryTrouble(memory: AdviceSource): string | null {
   const full = memory?.full ?? [];
-  if (full.length === 0) return null;
+  const { bytes = 0, retained = 0 } = memory?.tightest ?? {};
+  if (full.length === 0 || (retained > 0 && bytes + retained > 0)) return null;
   const have = full.length === 1 ? 'has' : 'have';
   return `${full.join(', ')} ${have} no memory left, so writes that grow the state are refused: ${memoryAdvice(memory)}`;
 }

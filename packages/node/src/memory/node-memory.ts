@@ -1,14 +1,14 @@
-import type { AnyStateMachine } from '@smalti/core';
 import { backoffMs, type Clock, type Logger, type Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { Heap } from '@smalti/platform-node/internal';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
 import { isCrowded, memoryShortageAdvice } from '@smalti/raft/internal';
-import type { GroupOf } from '../machine/node-machine.ts';
+import type { AnyGroup } from '../machine/node-machine.ts';
 import type { Backlog } from './backlog.ts';
 import { HeapMeter } from './heap-meter.ts';
 import { type KvMemory, UNSHARED_FRACTION } from './kv-memory.ts';
 import { ProcessMeter } from './process-meter.ts';
+import { RetainedMeter } from './retained-meter.ts';
 
 /**
  * The share of the heap, or of the host's memory, that may be used. Once the heap is 80% full, V8 kills a
@@ -72,15 +72,18 @@ export interface NodeMemoryDeps {
  *   may not use;
  * - *full*: a voter has reached its limit. Writes that grow the state are refused, except for a few kinds
  *   that may use a small *reserve* beyond the limit, so that locks and workers keep running.
+ *
+ * If a checkpoint causes the shortage, the report has *retained* bytes, and writes wait instead.
  */
 export class NodeMemory implements KvMemory {
   readonly #deps: NodeMemoryDeps;
   readonly #heapMeter: HeapMeter;
   readonly #processMeter: ProcessMeter;
+  readonly #retainedMeter = new RetainedMeter();
   readonly #stopObserving: () => void;
   readonly #closeController = new AbortController();
   #limit: number | null;
-  #group: GroupOf<AnyStateMachine> | null = null;
+  #group: AnyGroup | null = null;
   #onReport: (() => void) | undefined;
   #timer: Timer;
   #nextGcAt = 0;
@@ -112,6 +115,7 @@ export class NodeMemory implements KvMemory {
     deps.state.allowHeap(spareBytesOf(this.#useToReport()));
     this.#stopObserving = deps.heap.collected(() => {
       this.#heapMeter.collected(deps.clock.now(), this.#heapLimit);
+      this.#retainedMeter.collected();
       this.#report();
     });
     this.#timer = this.#scheduleTick();
@@ -121,7 +125,7 @@ export class NodeMemory implements KvMemory {
    * Starts reporting to the group. `onReport` is called after each report: periodically, and when the state
    * has grown.
    */
-  serve(group: GroupOf<AnyStateMachine>, onReport?: () => void): void {
+  serve(group: AnyGroup, onReport?: () => void): void {
     this.#onReport = onReport;
     this.#group = group;
     this.#report();
@@ -188,6 +192,7 @@ export class NodeMemory implements KvMemory {
 
   setLimit(bytes: number | null): void {
     this.#limit = bytes;
+    this.#retainedMeter.reset();
     this.#report();
   }
 
@@ -234,7 +239,7 @@ export class NodeMemory implements KvMemory {
   }
 
   /** Writes that enter at other nodes can fill this node's memory between two periodic checks. */
-  async #reportAfterApplies(group: GroupOf<AnyStateMachine>): Promise<void> {
+  async #reportAfterApplies(group: AnyGroup): Promise<void> {
     for await (const _ of group.when.advances('applied', { signal: this.#closeController.signal }))
       this.#reportIfChanged();
   }
@@ -248,7 +253,9 @@ export class NodeMemory implements KvMemory {
       this.#report();
       this.#measureGrowth();
       this.#collectGarbageIfFull();
-      if (this.#heapMeter.wantsRecheck(this.#deps.clock.now())) this.#deps.heap.collect();
+      const now = this.#deps.clock.now();
+      if (this.#heapMeter.wantsRecheck(now) || this.#retainedMeter.wantsCollection(now))
+        this.#deps.heap.collect();
       this.#timer = this.#scheduleTick();
     });
   }
@@ -299,9 +306,13 @@ export class NodeMemory implements KvMemory {
     // Crossing the limit is always reported, in either direction.
     this.#reportAboveBytes = memory + (free > 0 ? Math.min(changeBytes, free) : changeBytes);
     this.#reportBelowBytes = memory - (free > 0 ? changeBytes : Math.min(changeBytes, 1 - free));
-    this.#group?.memory.report(use);
+    const activity = this.#group?.checkpointActivity();
+    const retained = activity
+      ? this.#retainedMeter.measure(this.#deps.clock.now(), use, memory, activity)
+      : 0;
+    this.#group?.memory.report(retained > 0 ? { ...use, retained } : use);
     this.#onReport?.();
-    if (free > 0) return;
+    if (free + retained > 0) return;
     this.#warn(use);
     // Deleted data stays in the process until it is collected, so deletes trigger the next garbage collection
     // early.

@@ -545,7 +545,11 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
     const { clock } = platform;
     this.group = group as NodeGroup<Machine>;
     const { gateway } = this;
-    serviceOf(this.machine)?.limitMemory((isLimited) => gateway.freeBytes(isLimited), READ_SET_BYTES);
+    // New commands wait for a checkpoint at their gateways, so the leader need not reject those in flight.
+    serviceOf(this.machine)?.limitMemory(
+      (isLimited) => gateway.freeBytesAfterCheckpoint(isLimited),
+      READ_SET_BYTES,
+    );
     this.calls = new TypedCalls(group, gateway, clock) as CallsTo<Machine>;
     const trimmer = this.memory && usesKeyspace(this) ? createResultTrimmer(this, group, platform) : null;
     if (trimmer) this.#shutdown.closers.push(async () => trimmer.close());

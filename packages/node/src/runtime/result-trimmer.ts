@@ -174,7 +174,11 @@ export function createResultTrimmer(
   let handle: KvHandle | undefined;
   return new ResultTrimmer({
     machine,
-    tightest: () => group.memory.tightest,
+    tightest() {
+      const free = group.memory.tightest;
+      // The memory that a checkpoint keeps will be free again without a loss of results.
+      return free && { limit: free.limit, bytes: free.bytes + (free.retained ?? 0) };
+    },
     isLeader: () => group.status().role === 'leader',
     time: () => group.time ?? machine.time,
     execute(command) {

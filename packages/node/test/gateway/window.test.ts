@@ -22,6 +22,7 @@ async function burst(commandMs: number, options = {}): Promise<{ maxLatencyMs: n
   const gateway = {
     rules: { commandBytes: () => 64, commandToKeep: (command: KvCommand) => command },
     adaptAndAdmit: (command: KvCommand) => ({ refused: null, command }),
+    awaitsCheckpoint: () => false,
     release() {},
   };
   const queue = new CallQueue({

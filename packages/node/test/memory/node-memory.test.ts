@@ -28,6 +28,7 @@ let memory: NodeMemory;
 let tightest: { voter: string; bytes: number; limit?: number } | null;
 let applied: () => void;
 let isOnline: boolean;
+const activity = { hasSnapshot: false, progressCount: 0 };
 
 function collect(listener: () => void): () => void {
   onCollected = listener;
@@ -67,7 +68,11 @@ function group(): KvGroup {
   async function* advances() {
     for (;;) yield await new Promise<void>((resolve) => (applied = resolve));
   }
-  return { memory: members, when: { advances } } as unknown as KvGroup;
+  return {
+    memory: members,
+    when: { advances },
+    checkpointActivity: () => ({ ...activity }),
+  } as unknown as KvGroup;
 }
 
 beforeEach(() => {
@@ -76,6 +81,7 @@ beforeEach(() => {
   Object.assign(heap, { used: 100, lasting: 100, limit: 1_600, machine: 80_000, resident: 0, allocated: 0 });
   tightest = null;
   isOnline = true;
+  activity.hasSnapshot = false;
   Object.assign(state, { memory: 0, writtenBytes: 0, gainedBytes: 0 });
   memory = make(LIMIT);
   memory.serve(group());
@@ -359,4 +365,60 @@ it('a lasting divergence alarm does not hide a shortage of memory', () => {
   const status = { trouble: 'alarm', checkpoints: { ...checkpoints, divergenceAlarm: 'alarm' } };
   expect(nodeTrouble(status, { full: ['n1'] })).toContain('no memory left');
   expect(nodeTrouble(status, { full: [] })).toBe('alarm');
+});
+
+describe('the memory that a checkpoint keeps', () => {
+  const measure = (bytes: number): void => {
+    Object.assign(heap, { used: bytes, lasting: bytes });
+    onCollected();
+  };
+  const tick = (): void => {
+    now += 200;
+    timer?.();
+  };
+
+  beforeEach(() => {
+    memory.setLimit(null);
+    state.memory = 800;
+    measure(900);
+    activity.hasSnapshot = true;
+  });
+
+  it('is reported while memory is short, until two collections after the checkpoint', () => {
+    measure(1_000);
+    expect(reported.at(-1)).toEqual({ used: 1_000, limit: 1_200 });
+    measure(1_250);
+    expect([reported.at(-1), warned]).toEqual([{ used: 1_250, limit: 1_200, retained: 350 }, []]);
+    tick();
+    activity.hasSnapshot = false;
+    asked.length = 0;
+    tick();
+    measure(1_250);
+    expect(reported.at(-1)?.retained).toBe(350);
+    tick();
+    expect(asked).toEqual([400, 600]);
+    measure(1_250);
+    expect([reported.at(-1)?.retained, warned.length]).toEqual([undefined, 1]);
+  });
+
+  it('does not include the growth of the state', () => {
+    state.memory += 350;
+    measure(1_250);
+    expect([reported.at(-1)?.retained, warned.length]).toEqual([undefined, 1]);
+  });
+
+  it('counts as lasting once the checkpoint has stalled for ten seconds', () => {
+    measure(1_250);
+    for (let i = 0; i < 100; i++, activity.progressCount++) tick();
+    for (let i = 0; i < 49; i++) tick();
+    expect(reported.at(-1)?.retained).toBe(350);
+    for (let i = 0; i < 3; i++) tick();
+    expect(reported.at(-1)?.retained).toBeUndefined();
+  });
+
+  it('is no trouble, unless the voter would be full without it', () => {
+    const troubleOf = (bytes: number) =>
+      memoryTrouble({ full: ['n1'], tightest: { voter: 'n1', bytes, limit: 1_200, retained: 100 } });
+    expect([troubleOf(-99), troubleOf(-100)]).toEqual([null, expect.stringContaining('no memory left')]);
+  });
 });

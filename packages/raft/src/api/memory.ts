@@ -16,6 +16,11 @@ export interface MemoryUse {
    * paged.
    */
   readonly state?: number;
+  /**
+   * The part of `used` that is overwritten or deleted data, which only a checkpoint in progress keeps. Report
+   * it only while memory is short, because the checkpoint then runs without pauses.
+   */
+  readonly retained?: number;
 }
 
 /**
@@ -42,7 +47,7 @@ export interface GroupMemory {
    * Reports this node's memory use. Call it several times per second while the use changes; insignificant
    * changes are not sent. Peers know nothing about a node that does not report.
    *
-   * @throws SmaltiError `BAD_OPTION` unless `used` and `state` are integers of at least 0, and `limit` an
+   * @throws SmaltiError `BAD_OPTION` unless `used`, `state` and `retained` are integers of at least 0, and `limit` an
    * integer of at least 1.
    */
   report(use: MemoryUse): void;
@@ -73,6 +78,8 @@ export interface FreeMemory {
    * concern only the state.
    */
   readonly limit: number;
+  /** The bytes that the voter will free when its checkpoint has ended, if it has reported any. */
+  readonly retained?: number;
   /**
    * The voter's last report, if it includes the size of the state. For a disconnected voter, it is the use
    * that is expected after its return.

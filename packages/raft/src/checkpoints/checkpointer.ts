@@ -82,6 +82,8 @@ export interface CheckpointerDeps {
   emit(event: CheckpointEvent): void;
   /** Returns true if this node is online and has no sync session. */
   isCaughtUp(): boolean;
+  /** Returns true while writes wait for the memory that a checkpoint's snapshot keeps. */
+  readonly isMemoryShort?: () => boolean;
   /** Required if `options.paging` is set. */
   readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture' | 'isOnline' | 'boundsReplay'>;
   /** Connects the repair of a damaged state to the installer and the sync sessions. */
@@ -177,6 +179,7 @@ export class Checkpointer {
       store,
       pager: this.pager,
       bytesPerSecond,
+      isMemoryShort: deps.isMemoryShort,
       fullEveryMs,
       isAgreed: (at, root) => this.#checkpointsInLog.agreedAt(at) === root,
       onStored: (manifest) => {

@@ -61,6 +61,8 @@ export interface GroupInternals {
   readonly traffic: Pick<PeerTraffic, 'read'>;
   /** Returns a few fields of `status()`, without building the others. */
   briefStatus(): BriefStatus;
+  /** Returns whether a checkpoint has a snapshot of the state, and a counter that grows as checkpoints advance. */
+  checkpointActivity(): { readonly hasSnapshot: boolean; readonly progressCount: number };
   /**
    * Begins the stop of a service, as `ActionDrain.stop` describes. `close()` does so too, but a node must
    * serve its actions' calls until they have ended.
@@ -137,6 +139,11 @@ export class GroupFacade<Command, Query, Result>
 
   status(): GroupStatus {
     return collectStatus(this.#runtime);
+  }
+
+  checkpointActivity(): ReturnType<GroupInternals['checkpointActivity']> {
+    const writer = this.#runtime.replica?.checkpoints?.writer;
+    return { hasSnapshot: writer?.isIdle === false, progressCount: writer?.progressCount ?? 0 };
   }
 
   briefStatus(): BriefStatus {

@@ -319,6 +319,7 @@ export class Replica implements ReplicaComponents {
       start: restored.type === 'checkpoint' ? restored.loaded : null,
       draftTable: () => this.ancestry.draftTable(),
       machineReport: () => this.#machineReport(),
+      isMemoryShort: () => group.memory.awaitsCheckpoint,
       capture: (marker, entry) => captureState(state(), marker, entry),
       paged: {
         machine,

@@ -39,6 +39,8 @@ export function maxCrowdedStateBytes(use: MemoryUse): number {
  */
 export function memoryShortageAdvice(use: MemoryUse | undefined, deleteAdvice: string): string {
   const addMemory = 'or give the node more memory';
+  if (use?.retained !== undefined && use.used - use.retained < use.limit)
+    return `a checkpoint keeps ${formatBytes(use.retained)} of overwritten or deleted data until it is written; try again, allow the call more time, ${addMemory}`;
   if (use?.state === undefined) return `${deleteAdvice}, ${addMemory}`;
   const { state, limit } = use;
   const rest = restBytes(use);

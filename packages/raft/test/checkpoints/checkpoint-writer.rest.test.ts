@@ -29,6 +29,7 @@ function createHarness({
   bytesPerSecond = 64 * MIB,
   capacity = Number.POSITIVE_INFINITY,
   pacer = undefined as Pacer | undefined,
+  isMemoryShort = (): boolean => false,
 } = {}) {
   const sim = new Simulation();
   const { ports } = sim.node('n');
@@ -77,6 +78,7 @@ function createHarness({
     pager: null,
     store: watched,
     bytesPerSecond,
+    isMemoryShort,
     fullEveryMs: FULL_EVERY_MS,
     isAgreed: () => false,
     onStored: ({ anchor }) => seen.stored.push(anchor.index),
@@ -184,6 +186,21 @@ describe('chunking', () => {
     }
     expect(slices.reduce((sum, ms) => sum + ms)).toBeCloseTo(spent.ms);
     expect((sim.now - began) / spent.ms).toBeCloseTo(3, 1);
+  });
+
+  it('ignores its rate limit and the pacer once writes wait for its memory', async () => {
+    let isShort = false;
+    const { sim, captured, take, seen } = createHarness({
+      bytesPerSecond: 64 * 1024,
+      pacer: { worked() {}, waitMs: () => 500 },
+      isMemoryShort: () => isShort,
+    });
+    take(captured(5, 4 * MIB));
+    await sim.runFor(3_000);
+    expect(seen.stored).toEqual([]);
+    isShort = true;
+    await sim.runFor(1_000);
+    expect(seen.stored).toEqual([5]);
   });
 
   it('chunks one state while the newest one waits, and releases those that were replaced', async () => {

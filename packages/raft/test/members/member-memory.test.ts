@@ -112,8 +112,21 @@ it('requires whole numbers, and a limit of at least one byte', () => {
     { used: 0, limit: 1.5 },
     { used: 0, limit: 1, state: -1 },
     { used: 0, limit: 1, state: 0.5 },
+    { used: 1, limit: 1, retained: 2 },
   ])
     expect(() => memory.report(use)).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }));
+});
+
+it('all members know what a checkpoint keeps, which a disconnected voter does not need', () => {
+  const nodes = new Nodes();
+  nodes.of('n2').report({ used: 100, limit: 100, retained: 30 });
+  expect(nodes.of('n1').tightest).toEqual({ voter: 'n2', bytes: 0, limit: 100, retained: 30 });
+  expect([nodes.of('n1').awaitsCheckpoint, nodes.of('n2').awaitsCheckpoint]).toEqual([false, true]);
+  nodes.of('n2').report({ used: 100, limit: 100 });
+  expect(nodes.of('n1').tightest).toEqual({ voter: 'n2', bytes: 0, limit: 100 });
+  nodes.of('n2').report({ used: 100, limit: 100, retained: 30 });
+  nodes.cut('n1', 'n2');
+  expect(nodes.of('n1').tightest).toEqual({ voter: 'n2', bytes: 30, limit: 100 });
 });
 
 it('all members know which voters are full, and learners are ignored', () => {

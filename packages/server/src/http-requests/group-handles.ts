@@ -1,7 +1,14 @@
 import type { Socket } from 'node:net';
 import type { Cursor } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { READ_BARRIER } from '@smalti/keyspace/internal';
-import { guardedHandle, type KvHandle, type KvService, type NodeService } from '@smalti/node/internal';
+import {
+  type Gateway,
+  guardedHandle,
+  type KvHandle,
+  type KvService,
+  type NodeService,
+} from '@smalti/node/internal';
 import { type CallOptions, type Group, GroupError, type GroupHandle } from '@smalti/raft';
 import type { Context } from 'hono';
 import { notReady } from './http-error.ts';
@@ -56,6 +63,17 @@ export async function awaitWriteHandle(
     });
   }
   return guardedHandle(handle, gateway);
+}
+
+/** Waits while a request's command lacks memory only until a checkpoint has ended. */
+export function awaitCheckpoint<Command>(
+  context: Context<HttpEnv>,
+  gateway: Gateway<Command>,
+  command: Command,
+  timeoutMs = DEFAULT_CALL_TIMEOUT_MS,
+): Promise<void> {
+  const isLimited = context.get('tenant')?.isLimited === true;
+  return new Promise((resolve) => gateway.afterCheckpoint(command, isLimited, timeoutMs, resolve));
 }
 
 /** Throws unless this node may serve weak reads. The caller then reads the local state. */

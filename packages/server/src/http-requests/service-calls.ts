@@ -18,7 +18,7 @@ import type { Context } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import type { Tenant } from '../shares/tenant.ts';
 import { parseSequence } from './client-sessions.ts';
-import { awaitGroup, handleOf, withTracing } from './group-handles.ts';
+import { awaitCheckpoint, awaitGroup, handleOf, withTracing } from './group-handles.ts';
 import { badRequest, HttpError } from './http-error.ts';
 import type { KnownParts } from './known-parts.ts';
 import { CONSISTENCY_PARAMETERS, parseConsistency } from './parameters.ts';
@@ -84,6 +84,7 @@ async function runCommand(
   const group = await awaitGroup(service);
   const { gateway } = service;
   if (tenant?.isLimited) tenant.charge(gateway.estimateMs(call));
+  if (gateway.hasRetainedMemory) await awaitCheckpoint(context, gateway, call, options?.timeoutMs);
   const verdict = gateway.admit(call, tenant?.isLimited);
   if (verdict.refused !== null) throw gateway.errorOf(verdict);
   try {

@@ -4,6 +4,7 @@ import { type Context, Hono } from 'hono';
 import { withShare } from '../http-requests/await-share.ts';
 import { parseSequence } from '../http-requests/client-sessions.ts';
 import {
+  awaitCheckpoint,
   awaitGroup,
   awaitWriteHandle,
   handleOf,
@@ -97,6 +98,13 @@ async function write(
   const [preconditions, number] = [parsePreconditions(context), parseSequence(context, service)];
   const isNumbered = number.as !== undefined;
   const handle = await awaitWriteHandle(context, service);
+  const { gateway } = service;
+  if (gateway.hasRetainedMemory) {
+    await awaitCheckpoint(context, gateway, command);
+    // The check of a ticket holder's share has let the request pass, so that it could wait.
+    if (command.op === 'set' && context.get('tenant')?.isLimited && gateway.isShortOfMemory)
+      throw gateway.errorOf({ refused: 'memory', isLimited: true });
+  }
   const execute = async (sent: KvCommand): Promise<KvResult> => {
     const { result, at } = await withTracing(context, service, command.op, () =>
       handle.execute(sent, number),

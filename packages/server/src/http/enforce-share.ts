@@ -60,7 +60,7 @@ export function enforceShare(
     context.set('tenant', tenant);
     const isFree = () => tenant.hasTime && tenant.hasCapacity('bodyBytes');
     await awaitShare(context, shares, tenant, isFree, () => {
-      if (context.req.method === 'PUT' && gateway.isShortOfMemory)
+      if (context.req.method === 'PUT' && gateway.isShortOfMemory && !gateway.hasRetainedMemory)
         throw gateway.errorOf({ refused: 'memory', isLimited: true });
       const bytes = valueBytes(context);
       tenant.charge(HTTP_REQUEST_MS + transferMs(bytes));

@@ -863,6 +863,9 @@ export namespace smalti {
                 /** Memory state. */
                 state: number;
 
+                /** Memory retained. */
+                retained: number;
+
                 /**
                  * Creates a new Memory instance using the specified properties.
                  * @param [properties] Properties to set
@@ -906,6 +909,9 @@ export namespace smalti {
 
                     /** Memory state */
                     state?: (number|null);
+
+                    /** Memory retained */
+                    retained?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

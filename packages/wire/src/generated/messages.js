@@ -1346,6 +1346,7 @@ export const smalti = $root.smalti = (() => {
                 Memory.prototype.limit = 0;
                 Memory.prototype.full = $util.emptyArray;
                 Memory.prototype.state = 0;
+                Memory.prototype.retained = 0;
 
                 Memory.create = function(properties) {
                     return new Memory(properties);
@@ -1367,6 +1368,8 @@ export const smalti = $root.smalti = (() => {
                             writer.uint32(26).string(message.full[i]);
                     if (message.state != null && $Object.hasOwnProperty.call(message, "state") && (typeof message.state === "object" ? message.state.low || message.state.high : message.state !== 0))
                         writer.uint32(32).uint64(message.state);
+                    if (message.retained != null && $Object.hasOwnProperty.call(message, "retained") && (typeof message.retained === "object" ? message.retained.low || message.retained.high : message.retained !== 0))
+                        writer.uint32(40).uint64(message.retained);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1433,6 +1436,15 @@ export const smalti = $root.smalti = (() => {
                                     message.state = value;
                                 else
                                     delete message.state;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.retained = value;
+                                else
+                                    delete message.retained;
                                 continue;
                             }
                         }

@@ -320,6 +320,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         limit: raw.limit,
         full: raw.full as unknown as readonly MemberKey[],
         state: raw.state || undefined,
+        retained: raw.retained || undefined,
       };
     }
     case 'question': {
@@ -555,6 +556,8 @@ export interface Memory {
   readonly full: readonly MemberKey[];
   /** The size of the sender's state, or 0 if it is unknown. */
   readonly state?: number | undefined;
+  /** The part of `used` that the sender will free when its checkpoint has ended, or 0. */
+  readonly retained?: number | undefined;
 }
 
 /** Since version 2: an application-level request. The group carries it without interpreting it. */

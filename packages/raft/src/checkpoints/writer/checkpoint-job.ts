@@ -6,7 +6,7 @@ import {
   type SnapshotStore,
   type Timer,
 } from '@smalti/core';
-import { call, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
+import { call, nextTurn, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { GroupContext } from '../../context/context.ts';
 import {
   type CheckpointBase,
@@ -36,7 +36,7 @@ const LEASE_MS = 120_000;
 const LEASE_RENEW_MS = 10_000;
 /** The retry interval while the disk is full. */
 const DISK_FULL_RETRY_MS = 5_000;
-/** A pause for the rate cap ends within this many milliseconds once applying waits for the checkpoint. */
+/** A pause for the rate cap ends within this many milliseconds once applying or a write waits for the checkpoint. */
 const CAP_POLL_MS = 100;
 /**
  * The shares of a job's progress that stand for its start, and for its last write and its commit. The pass
@@ -58,6 +58,8 @@ export interface CheckpointJobDeps {
   readonly pager: Pick<Pager, 'isWaiting' | 'onPassStarted'> | null;
   /** A cap on the bytes of state that are read per second. */
   readonly bytesPerSecond: number;
+  /** Returns true while writes wait for the memory that the snapshot keeps. The job then makes no pauses. */
+  readonly isMemoryShort?: (() => boolean) | undefined;
 }
 
 /** The result of one pass over a state. */
@@ -211,6 +213,8 @@ export class CheckpointJob {
     const { clock, scheduler } = this.#deps.context.platform;
     const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
     const [began, bytesBefore] = [clock.now(), this.bytes];
+    const isMemoryShort = this.#deps.isMemoryShort ?? (() => false);
+    const isAwaited = (): boolean => waiter?.isWaiting === true || isMemoryShort();
     let chargedBytes = 0;
     while (cutter.result === null && !this.#isEnded) {
       const doneBefore = cutter.done;
@@ -223,22 +227,22 @@ export class CheckpointJob {
         !timeSlice.did(STEP_BYTES) &&
         (batches?.bytes ?? 0) < MAX_BATCH_BYTES
       );
-      if (waiter?.isWaiting !== true) chargedBytes += cutter.done - doneBefore;
+      if (!isAwaited()) chargedBytes += cutter.done - doneBefore;
       this.bytes = bytesBefore + cutter.done + cutter.reused;
       this.#passShare = cutter.share;
       this.#step();
-      yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
+      yield* isMemoryShort() ? nextTurn(scheduler) : yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
       if (!this.#isEnded && batches !== null && batches.bytes >= BATCH_BYTES) yield* batches.write();
-      yield* this.#throttle(began + (chargedBytes / this.#deps.bytesPerSecond) * 1000, waiter);
+      yield* this.#throttle(began + (chargedBytes / this.#deps.bytesPerSecond) * 1000, isAwaited);
       this.#renewLease();
     }
   }
 
-  *#throttle(until: number, waiter: Pick<Pager, 'isWaiting'> | null): Steps<void> {
-    while (!this.#isEnded && waiter?.isWaiting !== true) {
+  *#throttle(until: number, isAwaited: () => boolean): Steps<void> {
+    while (!this.#isEnded && !isAwaited()) {
       const ms = until - this.#now();
       if (ms < 1) return;
-      yield* this.#pause(waiter === null ? ms : Math.min(ms, CAP_POLL_MS));
+      yield* this.#pause(Math.min(ms, CAP_POLL_MS));
     }
   }
 

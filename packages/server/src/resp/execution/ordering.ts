@@ -1,4 +1,5 @@
-/** Holds back the commands that would overtake a blocked client, or their own connection's messages. */
+/** Holds back the commands that would overtake a blocked client or their own connection's messages, or that lack memory until a checkpoint has ended. */
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import type { KvCommand } from '@smalti/keyspace';
 import { type KvStep, READ_BARRIER } from '@smalti/keyspace/internal';
 import type { Call, Render } from '../context/command.ts';
@@ -20,7 +21,11 @@ interface Request {
 
 /** Returns false if the command can be sent at once, which is the usual case. */
 export function mustWait(connection: ConnectionState, command: KvCommand): boolean {
-  return mayOvertakeMessages(connection, command) || competesWithWaiters(connection, command);
+  return (
+    mayOvertakeMessages(connection, command) ||
+    competesWithWaiters(connection, command) ||
+    connection.server.gateway.awaitsCheckpoint(command)
+  );
 }
 
 /**
@@ -38,7 +43,9 @@ export function sendInTurn(request: Request): null {
       resume();
     }
   };
-  afterMessages(connection, command, proceed);
+  afterMessages(connection, command, () =>
+    connection.server.gateway.afterCheckpoint(command, false, DEFAULT_CALL_TIMEOUT_MS, proceed),
+  );
   return null;
 }
 

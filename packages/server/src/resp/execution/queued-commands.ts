@@ -45,7 +45,8 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
   const checked = endsWhenRefused(call.words, true) ? command.run(call) : null;
   if (checked !== null && isFailure(checked)) return checked;
   const { gateway } = call.connection.server;
-  const isShort = command.flags.includes('write') && gateway.isFull;
+  // `EXEC` waits for the memory that a checkpoint keeps.
+  const isShort = command.flags.includes('write') && gateway.isFull && !gateway.hasRetainedMemory;
   if (!isShort && !command.hasSubcommands) return null;
   const steps: KvStep[] = [];
   const reply = command.run(Object.assign(new StepCall(call.connection, call.words, steps), DRY_RUN));

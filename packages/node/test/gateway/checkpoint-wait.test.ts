@@ -1,0 +1,62 @@
+import { KvMachine } from '@smalti/keyspace';
+import { Simulation } from '@smalti/simulator';
+import { expect, it } from 'vitest';
+import { CallQueue } from '../../src/gateway/call-queue.ts';
+import { Gateway } from '../../src/gateway/gateway.ts';
+import { gatewayDeps } from './gateway-deps.ts';
+
+const MIB = 1024 * 1024;
+const LIMIT = 128 * MIB;
+const SET = { op: 'set', key: 'k', value: 'v', when: 'always', expiry: 'never', get: false };
+const DEL = { op: 'del', keys: ['k'] };
+
+function setUp(freeBytes, retainedBytes) {
+  const sim = new Simulation();
+  const { clock, random } = sim.node('n1').ports;
+  const machine = new KvMachine();
+  const memory = {};
+  const report = (bytes, retained) => {
+    const use = { used: LIMIT - bytes, limit: LIMIT, state: 80 * MIB, retained };
+    memory.tightest = { voter: 'n2', bytes, limit: LIMIT, retained, use };
+    memory.full = bytes > 0 ? [] : ['n2'];
+  };
+  report(freeBytes, retainedBytes);
+  const group = { memory, status: () => ({ machineVersion: { inForce: machine.version } }) };
+  const gateway = new Gateway(gatewayDeps({ machine, memory, group, ports: { clock, random } }));
+  const sent = [];
+  const submit = ({ op }, done) => clock.setTimer(sent.push(op), () => done(null, {}));
+  const queue = new CallQueue({ gateway, handle: { submit }, clock, maxWaitingBytes: MIB });
+  const execute = (command, options = {}) => queue.execute(command, options, false).catch((error) => error);
+  return { sim, gateway, report, sent, execute };
+}
+
+it('a write waits for the end of a checkpoint, and later calls keep their order', async () => {
+  const { sim, report, sent, execute } = setUp(0, 30 * MIB);
+  const calls = Promise.all([execute(DEL), execute(SET), execute(DEL)]);
+  await sim.runFor(8_000);
+  expect(sent).toEqual(['del']);
+  report(30 * MIB);
+  expect([await sim.complete(calls), sent]).toEqual([
+    [{}, {}, {}],
+    ['del', 'set', 'del'],
+  ]);
+});
+
+it('a write that has waited in vain is refused before its timeout, and the error names the checkpoint', async () => {
+  const { sim, execute } = setUp(0, 30 * MIB);
+  expect(await sim.complete(execute(SET, { timeoutMs: 20_000 }))).toMatchObject({
+    code: 'OUT_OF_MEMORY',
+    outcome: 'not-applied',
+    message: expect.stringMatching(/a checkpoint keeps 30.0 MiB.*try again/),
+  });
+  expect(sim.now).toBeCloseTo(18_000, -2);
+});
+
+it.each([
+  ['fits', 10, 30, false, false],
+  ['would not fit afterwards either', -31, 30, false, false],
+  ['comes from a ticket holder, whose limit is lower', 10, 30, true, true],
+  ['comes from a ticket holder, and would not fit afterwards', 5, 10, true, false],
+])('a write that %s', (_, freeMiB, retainedMiB, isLimited, waits) => {
+  expect(setUp(freeMiB * MIB, retainedMiB * MIB).gateway.awaitsCheckpoint(SET, isLimited)).toBe(waits);
+});
