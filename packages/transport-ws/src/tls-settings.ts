@@ -7,7 +7,9 @@ import { SmaltiError } from '@smalti/core';
 /** Every link uses TLS 1.3. With a given certificate, all other settings follow the host's policy. */
 export const TLS_VERSIONS = { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3' } as const;
 
-/** The lists below need the syntax of OpenSSL 3.5, which Node.js includes. Bun and Deno use other libraries. */
+/**
+ * The lists below need the syntax of OpenSSL 3.5, which Node.js includes. Bun and Deno use other libraries.
+ */
 const HAS_OPENSSL =
   process.versions.bun === undefined &&
   process.versions.deno === undefined &&
@@ -28,7 +30,9 @@ const SIGNATURE_SCHEMES = [
   ),
 ];
 
-/** The settings for both ends of a link without a given certificate. They replace each default of the process. */
+/**
+ * The settings for both ends of a link without a given certificate. They replace each default of the process.
+ */
 export const SELF_SIGNED_SETTINGS: SecureContextOptions = {
   ...TLS_VERSIONS,
   ...(HAS_OPENSSL && {

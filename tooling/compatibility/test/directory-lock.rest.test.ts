@@ -12,7 +12,9 @@ import { unpackPackages } from '../src/released-packages.ts';
 const PROGRAM = join(import.meta.dirname, '../src/locking-program.ts');
 const TODAY = join(import.meta.dirname, '../../../packages/platform-node/src/index.ts');
 
-/** The scripts that stand in for `flock`. The noisy one works, like a program whose loader prints a warning. */
+/**
+ * The scripts that stand in for `flock`. The noisy one works, like a program whose loader prints a warning.
+ */
 const FLOCK_SCRIPTS = {
   working: `PATH='${process.env.PATH}' exec flock "$@"`,
   noisy: `echo 'a library cannot be preloaded' >&2; PATH='${process.env.PATH}' exec flock "$@"`,
@@ -40,7 +42,9 @@ function canFlock({ code, flock }: Host): boolean {
   return code === 'today' || flock === 'working' || flock === 'noisy';
 }
 
-/** The last release deletes a lock file that it cannot test, and only the lock of `node:ffi` stops it earlier. */
+/**
+ * The last release deletes a lock file that it cannot test, and only the lock of `node:ffi` stops it earlier.
+ */
 function intrudesAfterCopy(holder: Host, second: Host): boolean {
   const isBlind = second.code === 'the last release' && second.flock !== 'working';
   return isBlind && holder.code !== 'today' && canFlock(holder);

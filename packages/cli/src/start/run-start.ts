@@ -44,7 +44,9 @@ export async function clusterSettings({ machine, ...rest }: StartSettings): Prom
   return { ...rest, machineName: machine && (await declaredMachine(machine)).name };
 }
 
-/** Calls `stop` for each signal that asks this process to stop, or if a signal has only reached its caller. */
+/**
+ * Calls `stop` for each signal that asks this process to stop, or if a signal has only reached its caller.
+ */
 export function onStopSignal(stop: () => void): void {
   const unwatch = watchWaitingCallers(stop);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

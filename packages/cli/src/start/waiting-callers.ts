@@ -9,7 +9,9 @@ import { basename } from 'node:path';
 
 const CHECK_EVERY_MS = 250;
 const SHELL_PATTERN = /^(?:da|ba)?sh$/;
-/** A command with `&`, or one that runs other shell code, may leave a process in the background on purpose. */
+/**
+ * A command with `&`, or one that runs other shell code, may leave a process in the background on purpose.
+ */
 const MAY_DETACH_PATTERN = /(?<![&<>])&(?!&)|(?:^|[\s;&|({])(?:\.|source|eval|coproc)\s/;
 const PACKAGE_MANAGER_PATTERN = /^(?:npm|npx|pnpm|yarn)(?:-cli)?(?:\.[cm]?js)?(?: |$)/;
 

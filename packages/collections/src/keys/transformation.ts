@@ -10,12 +10,12 @@ export interface StoredForm {
   readonly value: unknown;
 }
 
-/** What a schema makes of one value. */
+/** The outputs of a schema for one value. */
 export interface Transformation {
   /** The caller's value. `stored` is null if the codec refuses it. */
   readonly input: { readonly stored: string | null; readonly value: unknown };
   readonly output: StoredForm;
-  /** What the schema makes of that output; null if it rejects it. */
+  /** The schema's output for its own first output; null if the schema rejects that. */
   readonly again: StoredForm | null;
 }
 

@@ -195,7 +195,7 @@ export class Values<V> {
     return readIdOf(this.#storedKey.key ?? '', typeof name === 'function' ? name() : name);
   }
 
-  /** Like {@link toStored}, but also returns what the schema makes of its own output. */
+  /** Like {@link toStored}, but also returns the schema's output for its own output. */
   transform(value: V, basis?: Basis): Transformation | Promise<Transformation> {
     const from = this.isOutput(value) ? { ...READ_OBJECT, ...basis, isDerived: true } : basis;
     // The input is encoded first, because a schema may change its argument.

@@ -66,7 +66,7 @@ export class Held implements AsyncDisposable {
   #hasReadCondition = false;
   /** True if `run` can use a proof that a loss was harmless. */
   #needsProof = false;
-  /** What the group has proved at the release of a lost lock. */
+  /** The group's proof at the release of a lost lock. */
   #proof: Proof = 'none';
 
   /** These are own properties, so that a copy such as `{ ...held }` has them. */
@@ -93,7 +93,7 @@ export class Held implements AsyncDisposable {
     held.#needsProof = true;
     try {
       result = await work(held);
-      // Work that has obeyed the loss is unfinished, whoever has had the lock.
+      // Work that has obeyed the loss is unfinished, even if no other holder has had the lock.
       if (held.#mayObeyLoss && held.#lost.signal.aborted) held.#needsProof = false;
     } catch (error) {
       held.#needsProof = false;

@@ -96,8 +96,8 @@ export class Lock {
    * ```
    *
    * @throws SmaltiError `LOCK_LOST` if `work` has returned, but the lock was lost before its release. Another
-   *   holder may then have run at the same time. The call still resolves if the group proves that nobody else
-   *   has had the lock, unless the loss may have cut the work short: see
+   *   holder may then have run at the same time. The call still resolves if the group proves that no other
+   *   holder has had the lock, unless the loss may have cut the work short: see
    *   [Losing a lock](docs/guides/locks.md#losing-a-lock). The error's `details.result` is the result of
    *   `work`. The call also throws the errors of {@link acquire} and of `work`.
    */

@@ -199,7 +199,7 @@ export class SingleValue<V> {
         build: (sum: string, stored) => this.#buildSum(sum, stored === null ? (ttl ?? 'never') : 'keep'),
       });
     const create = ttl === undefined ? [] : [this.#address.write('0', 'nx', ttl)];
-    // Within a transaction nobody receives the sum, so only a codec that reads it as a number can round it.
+    // A transaction does not return the sum, so only a codec that reads it as a number can round it.
     const needsExactSum = !this.#storedKey.client.isTransaction || this.#codec.readsNumbers;
     const steps = [...create, this.#address.add(needsExactSum ? deltaForExactSum(delta) : String(delta))];
     const { result, at } = await this.#storedKey.executeAll(steps, pickCallOptions(read)).catch((error) => {

@@ -11,7 +11,9 @@
 export const MAX_INPUT_VALUES = 250_000;
 /** A decoded byte array takes as much memory as this many other values, and counts as that many. */
 export const VALUES_PER_BYTE_ARRAY = 4;
-/** The deepest nesting of a value in JSON or CBOR. Recursive code overflows the stack at about 2,500 levels. */
+/**
+ * The deepest nesting of a value in JSON or CBOR. Recursive code overflows the stack at about 2,500 levels.
+ */
 export const MAX_NESTING_DEPTH = 1_000;
 
 /** Completes an error's message after its subject, such as `invalid input for the query list: `. */

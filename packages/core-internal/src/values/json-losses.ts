@@ -2,7 +2,7 @@ import { describeBuiltInWithToJson, describeOpaqueBuiltIn, tagOf } from './built
 import { describeHiddenContent } from './hidden-content.ts';
 import { MAX_NESTING_DEPTH, TOO_DEEP } from './input-limits.ts';
 
-/** What JSON does to a part of a value, from the mildest to the worst. */
+/** The effects of JSON on a part of a value, from the mildest to the worst. */
 export const JsonChange = {
   /** The content comes back with another type: a `Date` as text, or `undefined` in an array as null. */
   converted: 1,

@@ -38,8 +38,8 @@ export interface TicketGrants {
    * knows, but not [why a job has failed](docs/reference/access.md#exceptions). A job id consists of a
    * timestamp and 32 random bits. A node lets one ticket subject look up only 500 unknown ids a second. A
    * subject that knows a job's timestamp therefore needs about 50 days on one node to guess the id. If
-   * anybody can get tickets for new subjects, as with open sign-up, keep `keepResultMs` short, or give each
-   * user a queue of their own.
+   * any visitor can get tickets for new subjects, as with open sign-up, keep `keepResultMs` short, or give
+   * each user a queue of their own.
    *
    * A `dedupKey` is private to the ticket's subject and issuer: it deduplicates, finds and cancels only that
    * holder's jobs. Any other caller, also one with the password, reaches such a job by its id.

@@ -60,7 +60,9 @@ export class SmaltiError extends Error {
 
 /** No message is longer than this, unless it quotes a caller's name or value, which can have any size. */
 const MAX_MESSAGE_LENGTH = 10_000;
-/** A longer message keeps this much of its start, which names the failure, and of its end, with the remedy. */
+/**
+ * A longer message keeps this much of its start, which names the failure, and of its end, with the remedy.
+ */
 const KEPT_MESSAGE_LENGTH = 400;
 /** This text stands for the middle of a message that was too long. */
 export const OMISSION = ' [… omitted …] ';

@@ -8,8 +8,8 @@ const MAX_VALUES_PER_BYTE = VALUES_PER_BYTE_ARRAY / 2;
 const FLOAT_BYTES = 8;
 
 /**
- * Returns true if an encoded input has more than {@link MAX_INPUT_VALUES} values. For invalid bytes, it counts
- * at least the values that the decoder builds before it fails.
+ * Returns true if an encoded input has more than {@link MAX_INPUT_VALUES} values. For invalid bytes, it
+ * counts at least the values that the decoder builds before it fails.
  */
 export function hasTooManyValues(input: Uint8Array): boolean {
   if (input.length * MAX_VALUES_PER_BYTE <= MAX_INPUT_VALUES) return false;

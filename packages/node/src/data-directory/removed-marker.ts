@@ -32,7 +32,8 @@ export async function markRemoved(data: string, cluster: string): Promise<void> 
  * Empties a directory that is marked as removed. If a node in this directory was ever removed from a cluster,
  * returns that cluster's id, and otherwise null. The new node must join that cluster, and never bootstrap
  * another.
- * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running; `STORAGE_ACCESS` if that is unknown.
+ * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running; `STORAGE_ACCESS` if that is
+ * unknown.
  */
 export async function renewIfRemoved(data: string, allowUnlockedDirectory = false): Promise<string | null> {
   const aside = join(data, NODE_FOLDERS.beforeRemoval);

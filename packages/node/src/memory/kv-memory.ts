@@ -54,7 +54,10 @@ export function memoryAdvice(memory: AdviceSource): string {
   return use !== undefined && full.length > 1 ? `on ${tightest?.voter}, ${advice}` : advice;
 }
 
-/** Returns why writes that need memory are refused and what to do, or null if no voter is full, or if a checkpoint has filled it only for a while. */
+/**
+ * Returns why writes that need memory are refused and what to do, or null if no voter is full, or if a
+ * checkpoint has filled it only for a while.
+ */
 export function memoryTrouble(memory: AdviceSource): string | null {
   const full = memory?.full ?? [];
   const { bytes = 0, retained = 0 } = memory?.tightest ?? {};

@@ -16,8 +16,8 @@ type CheckpointActivity = ReturnType<GroupInternals['checkpointActivity']>;
 
 /**
  * Estimates the overwritten and deleted data that a checkpoint's snapshot keeps in memory. It is the free
- * memory that the node has lost since the checkpoint began, and that the growth of the state does not explain.
- * It counts until garbage collections after the checkpoint have measured the memory again.
+ * memory that the node has lost since the checkpoint began, and that the growth of the state does not
+ * explain. It counts until garbage collections after the checkpoint have measured the memory again.
  */
 export class RetainedMeter {
   /** The size of the state that would have filled the node before the checkpoint. */

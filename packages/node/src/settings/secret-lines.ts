@@ -59,7 +59,9 @@ const DECORATED_LINES: readonly (readonly [RegExp, string])[] = [
 
 /** A shorter line after a full one counts as its end even if it lacks the padding of base64. */
 const MIN_UNPADDED_LENGTH = 16;
-/** A line of 128 bits, in hex or base64, is a secret that nobody can guess, even if it ends a wrapped one. */
+/**
+ * A line of 128 bits, in hex or base64, is a secret that cannot be guessed, even if it ends a wrapped one.
+ */
 const MIN_STRONG_DIGITS = { hex: 32, base64: 22 };
 
 /** The kind `password` includes tokens. Both are compared without their quotation marks. */

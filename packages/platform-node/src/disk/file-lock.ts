@@ -26,7 +26,9 @@ export type FileLock =
 const SQLITE_BUSY = 5;
 const SQLITE_CORRUPT = 11;
 const SQLITE_NOTADB = 26;
-/** SQLite briefly takes a read lock on this byte before any other lock. The offset is part of its file format. */
+/**
+ * SQLite briefly takes a read lock on this byte before any other lock. The offset is part of its file format.
+ */
 const SQLITE_PENDING_BYTE = 0x4000_0000;
 /** The pauses after each failed attempt to lock that byte, in milliseconds. */
 const PIN_PAUSES_MS = [1, 10, 100, 1_000, 0];

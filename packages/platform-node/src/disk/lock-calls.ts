@@ -1,4 +1,6 @@
-/* The locks of Linux that belong to one open file, so that closing another descriptor does not release them. */
+/*
+ * The locks of Linux that belong to one open file, so that closing another descriptor does not release them.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
@@ -6,7 +8,9 @@ import { text } from 'node:stream/consumers';
 import { runInThisContext } from 'node:vm';
 import { isResourceError } from './disk-errors.ts';
 
-/** The result of an attempt to lock. After a `failure`, it is unknown whether another process has the lock. */
+/**
+ * The result of an attempt to lock. After a `failure`, it is unknown whether another process has the lock.
+ */
 export type LockAnswer = 'held' | 'taken' | { readonly failure: string };
 
 const LOCK_EX = 2;
@@ -79,7 +83,9 @@ function openLibc() {
   return { functions, readErrno };
 }
 
-/** Loads the module without its warning, which would tell the application about an API that it does not use. */
+/**
+ * Loads the module without its warning, which would tell the application about an API that it does not use.
+ */
 function loadFfi(): typeof import('node:ffi') {
   // Jest gives its tests a copy of `process`.
   const host: NodeJS.Process = runInThisContext('process');

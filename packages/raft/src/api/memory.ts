@@ -47,8 +47,8 @@ export interface GroupMemory {
    * Reports this node's memory use. Call it several times per second while the use changes; insignificant
    * changes are not sent. Peers know nothing about a node that does not report.
    *
-   * @throws SmaltiError `BAD_OPTION` unless `used`, `state` and `retained` are integers of at least 0, and `limit` an
-   * integer of at least 1.
+   * @throws SmaltiError `BAD_OPTION` unless `used`, `state` and `retained` are integers of at least 0, and
+   * `limit` an integer of at least 1.
    */
   report(use: MemoryUse): void;
   /**

@@ -61,7 +61,10 @@ export interface GroupInternals {
   readonly traffic: Pick<PeerTraffic, 'read'>;
   /** Returns a few fields of `status()`, without building the others. */
   briefStatus(): BriefStatus;
-  /** Returns whether a checkpoint has a snapshot of the state, and a counter that grows as checkpoints advance. */
+  /**
+   * Returns whether a checkpoint has a snapshot of the state, and a counter that grows as checkpoints
+   * advance.
+   */
   checkpointActivity(): { readonly hasSnapshot: boolean; readonly progressCount: number };
   /**
    * Begins the stop of a service, as `ActionDrain.stop` describes. `close()` does so too, but a node must

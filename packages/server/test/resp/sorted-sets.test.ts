@@ -1,4 +1,6 @@
-/* The expected replies are those of Redis 7.2. The default run has only Redis 7.0, which lacks these forms. */
+/*
+ * The expected replies are those of Redis 7.2. The default run has only Redis 7.0, which lacks these forms.
+ */
 import { silentLogger } from '@smalti/core';
 import { expect, it, onTestFinished } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';

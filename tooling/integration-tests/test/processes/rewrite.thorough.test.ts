@@ -12,7 +12,10 @@ const ROWS = 1_000;
 const ROW_BYTES = 50_000;
 const SMALL_HEAP_MIB = 128;
 
-/** Starts a node for each heap size. Their checkpoints are slow, so each one outlasts a rewrite unless it hurries. */
+/**
+ * Starts a node for each heap size. Their checkpoints are slow, so each one outlasts a rewrite unless it
+ * hurries.
+ */
 async function startNodes(heapsMiB, options = {}) {
   const home = mkdtempSync(join(tmpdir(), 'smalti-rewrite-'));
   const peers = await freeAddresses(heapsMiB.length);

@@ -39,8 +39,8 @@ interface ObservedJobs {
 }
 
 /**
- * The calls in one process that await job results from one queue. They share a few observations of their jobs,
- * and the jobs that have changed are looked up in batches.
+ * The calls in one process that await job results from one queue. They share a few observations of their
+ * jobs, and the jobs that have changed are looked up in batches.
  */
 export class ResultWaiters {
   readonly #storedKey: StoredKey;
@@ -110,7 +110,9 @@ export class ResultWaiters {
     this.#wakeUp.notify();
   }
 
-  /** Observes each job before its first lookup, so that no change is missed between the two. It never rejects. */
+  /**
+   * Observes each job before its first lookup, so that no change is missed between the two. It never rejects.
+   */
   async #followQueue(): Promise<void> {
     const { client } = this.#storedKey;
     this.#isFollowing = true;

@@ -7,8 +7,8 @@ import { LAST_HOLDERS_KEY, TRANSACTION_LOCK_PREFIX } from './lock-keys.ts';
 
 /*
  * The group remembers each lock's newest holder beyond the end of its lease, until that holder releases the
- * lock. A process that was blocked for longer than its lease can thus prove that nobody has had the lock
- * since. Every grant replaces the record, and a missing record proves nothing.
+ * lock. A process that was blocked for longer than its lease can thus prove that no other holder has had the
+ * lock since. Every grant replaces the record, and a missing record proves nothing.
  */
 
 /** No holder is recorded before this activation. */

@@ -36,7 +36,10 @@ const LEASE_MS = 120_000;
 const LEASE_RENEW_MS = 10_000;
 /** The retry interval while the disk is full. */
 const DISK_FULL_RETRY_MS = 5_000;
-/** A pause for the rate cap ends within this many milliseconds once applying or a write waits for the checkpoint. */
+/**
+ * A pause for the rate cap ends within this many milliseconds once applying or a write waits for the
+ * checkpoint.
+ */
 const CAP_POLL_MS = 100;
 /**
  * The shares of a job's progress that stand for its start, and for its last write and its commit. The pass

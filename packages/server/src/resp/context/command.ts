@@ -58,7 +58,10 @@ export interface Call {
   unmute?(): void;
   /** Ends the connection after this reply. */
   hangUp(): void;
-  /** Collects a step of a transaction. The `render` of the command's last step gives its reply. Absent if the command is sent on its own. */
+  /**
+   * Collects a step of a transaction. The `render` of the command's last step gives its reply. Absent if the
+   * command is sent on its own.
+   */
   collect?(step: KvStep, render: Render): void;
   /** True if the command is only checked, as it is queued. */
   readonly isDryRun?: true;

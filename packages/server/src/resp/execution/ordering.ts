@@ -1,4 +1,7 @@
-/** Holds back the commands that would overtake a blocked client or their own connection's messages, or that lack memory until a checkpoint has ended. */
+/**
+ * Holds back the commands that would overtake a blocked client or their own connection's messages, or that
+ * lack memory until a checkpoint has ended.
+ */
 import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import type { KvCommand } from '@smalti/keyspace';
 import { type KvStep, READ_BARRIER } from '@smalti/keyspace/internal';
