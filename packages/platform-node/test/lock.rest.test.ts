@@ -188,6 +188,17 @@ describe.runIf(process.platform === 'linux').each([
   });
 });
 
+it('is taken although the socket of the last holder closes late, as in a child that is starting', async () => {
+  const listen = vi.spyOn(Server.prototype, 'listen');
+  onTestFinished(() => listen.mockRestore());
+  listen.mockImplementationOnce(function (this: Server) {
+    process.nextTick(() => this.emit('error', Object.assign(new Error('in use'), { code: 'EADDRINUSE' })));
+    return this;
+  });
+  const held = await lock();
+  await new Promise((resolve) => held.release(resolve));
+});
+
 it('warns only if the file system has no locks', async () => {
   for (const [flags, warning] of [
     [

@@ -8,7 +8,7 @@ import { isResourceError, toDiskError } from './disk-errors.ts';
 import { type FileLock, lockFile, pinFileLock } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 import { lockAgainstReads, type Occupied } from './read-proof-lock.ts';
-import { retryFileCall } from './retry.ts';
+import { retryFileCall, retryTakenLock } from './retry.ts';
 import { isSocketHeld, lockSocket } from './socket-lock.ts';
 
 /*
@@ -122,7 +122,9 @@ async function acquire(folder: string, name: string): Promise<DiskLock> {
     parts.unshift(part);
   };
   try {
-    await hold(await lockSocket(found, name));
+    // A child that another thread is starting keeps the socket of the previous holder open for a moment.
+    const takeSocket = () => lockSocket(found, name);
+    await hold(await (file.state === 'held' ? retryTakenLock(takeSocket) : takeSocket()));
     if (!isCompanionLock(name)) {
       if (file.state === 'held') await hold(await pinFileLock(path));
       await hold(await lockAgainstReads(path));

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
-import { setTimeout } from '../real-timers.ts';
 import { hasLibc, setByteLock } from './lock-calls.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
+import { retryTakenLock } from './retry.ts';
 
 /*
  * Node.js has no API for file locks, but its built-in SQLite takes such a lock: an open write transaction
@@ -30,8 +30,6 @@ const SQLITE_NOTADB = 26;
  * SQLite briefly takes a read lock on this byte before any other lock. The offset is part of its file format.
  */
 const SQLITE_PENDING_BYTE = 0x4000_0000;
-/** The pauses after each failed attempt to lock that byte, in milliseconds. */
-const PIN_PAUSES_MS = [1, 10, 100, 1_000, 0];
 
 /** Keeps this process's locks alive: an unreferenced database would be garbage-collected and closed. */
 const heldDatabases = new Set<DatabaseSync>();
@@ -85,12 +83,11 @@ export async function pinFileLock(file: string): Promise<{ release(): Promise<vo
     pinnedFiles.delete(handle);
     await handle.close().catch(() => {});
   };
-  for (const pauseMs of PIN_PAUSES_MS) {
-    if (setByteLock(handle.fd, SQLITE_PENDING_BYTE, true) !== 'taken') return { release };
-    await new Promise<void>((resolve) => setTimeout(resolve, pauseMs));
-  }
-  await release();
-  return null;
+  const pin = await retryTakenLock(async () =>
+    setByteLock(handle.fd, SQLITE_PENDING_BYTE, true) === 'taken' ? null : { release },
+  );
+  if (pin === null) await release();
+  return pin;
 }
 
 function tryLock(sqlite: typeof import('node:sqlite'), file: string): FileLock {

@@ -69,3 +69,19 @@ function warnOfResourceWait(error: Error): void {
     'files (ulimit -n), or reduce its connections';
   process.emitWarning(text, { type: 'SmaltiWarning', code: 'DISK_WAITS' });
 }
+
+/** The pauses before each further attempt to take a lock, in milliseconds. */
+const LOCK_PAUSES_MS = [1, 10, 50, 200, 500];
+
+/**
+ * Repeats an attempt that returns null, for a lock that a process other than a holder can have for a moment.
+ * Returns null if the lock stays taken.
+ */
+export async function retryTakenLock<Lock>(attempt: () => Promise<Lock | null>): Promise<Lock | null> {
+  for (const pauseMs of LOCK_PAUSES_MS) {
+    const lock = await attempt();
+    if (lock !== null) return lock;
+    await new Promise<void>((resolve) => setTimeout(resolve, pauseMs));
+  }
+  return await attempt();
+}
