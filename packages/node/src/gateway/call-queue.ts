@@ -152,7 +152,11 @@ export class CallQueue<Command, Query, Result> {
     const inUse = this.#waitingBytes;
     if (inUse === 0 || inUse + call.bytes + CALL_OVERHEAD_BYTES <= limit) return;
     const facts = { bound: 'maxWaitingBytes', limit, inUse, retryAfterMs: 10 * POLL_MS };
-    throw new Overloaded('the queue of waiting calls', facts, outcomeOf(call));
+    throw new Overloaded(
+      `for a call of ${call.bytes} bytes, the queue of waiting calls`,
+      facts,
+      outcomeOf(call),
+    );
   }
 
   /** Sends the call, or rejects it permanently. Returns false if it has to wait. */

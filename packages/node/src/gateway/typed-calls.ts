@@ -4,6 +4,7 @@ import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
 import { READ_BARRIER } from '@smalti/keyspace/internal';
 import { processHeap } from '@smalti/platform-node/internal';
 import type { Answer, CallOptions, Consistency, Executed, Group, GroupHandle } from '@smalti/raft';
+import { withInternals } from '@smalti/raft/internal';
 import { CallQueue } from './call-queue.ts';
 import { catchUpHint } from './catch-up-hint.ts';
 import type { Gateway } from './gateway.ts';
@@ -36,7 +37,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
   readonly #group: Group<Command, Query, Result>;
   readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly #orderedQueue: CallQueue<Command, Query, Result>;
-  /** Renewals have their own handle, and so their own client session and flow-control credit. */
+  /** Renewals have their own handle, which also overtakes the commands of other callers on this node. */
   readonly #renewalQueue: CallQueue<Command, Query, Result>;
   readonly #endController = new AbortController();
   /** The pub/sub messages that are held back until earlier writes have settled. */
@@ -62,7 +63,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     this.#group = group;
     this.#clock = clock;
     this.#orderedQueue = queueOn(group);
-    this.#renewalQueue = queueOn(group.handle());
+    this.#renewalQueue = queueOn(withInternals(group).urgentHandle());
     // This index is never reached, so the wait ends only when the group ends.
     group.when.reaches('applied', Number.MAX_SAFE_INTEGER).catch((reason: SmaltiError) => {
       this.#orderedQueue.end(reason);

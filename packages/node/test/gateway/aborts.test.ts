@@ -54,7 +54,7 @@ class Harness {
         new Promise((resolve, reject) =>
           this.#send(query, (error, value) => (error === null ? resolve(value) : reject(error)), options),
         ),
-      handle: () => group,
+      urgentHandle: () => group,
       status: () => ({
         machineVersion: { inForce: this.version },
         applied: { index: 0 },

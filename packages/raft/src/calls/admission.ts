@@ -6,7 +6,7 @@ import type { Limits } from '../api/options.ts';
 import { resolveImmediately, waitFor } from '../api/wait-for.ts';
 import type { Backlog } from './backlog.ts';
 import { DrainRate } from './drain-rate.ts';
-import type { Amount, HandleCalls } from './handle-calls.ts';
+import type { Amount, HandleCalls, HandleShare } from './handle-calls.ts';
 
 type Unit = keyof Amount;
 type LimitName = Extract<
@@ -125,7 +125,7 @@ interface Waiter {
  * Limits the pending calls of a group on this node, per handle and in total. The group's queue is first in,
  * first out. A handle that floods the queue fills only its own share, so other calls wait behind at most that
  * share. Even many flooding handles cannot lock others out either, because part of the group's limit is
- * reserved for handles with no pending calls.
+ * reserved for handles with no pending calls. An urgent handle has only its own limits.
  *
  * A handle's commands and reads share one limit. The group counts them separately, so that a backlog of
  * commands does not block reads.
@@ -173,10 +173,14 @@ export class Admission {
    * @param timeoutMs the time within which the command must be committed, or null to skip that check.
    * @throws Overloaded if the command does not fit. Nothing is counted then.
    */
-  admit(share: Amount | null, bytes: number, timeoutMs: number | null): void {
+  admit(share: HandleShare | null, bytes: number, timeoutMs: number | null): void {
     const waiting = this.#commandCounter;
     if (share !== null && !this.#handleLimits.hasCapacity(share, bytes, false))
       throw this.#perHandleLimitError(share, bytes);
+    if (share?.isUrgent) {
+      this.#acquire(share, waiting, bytes);
+      return;
+    }
     const pressing = share !== null && share.calls > 0;
     if (!this.#groupLimits.hasCapacity(waiting, bytes, pressing)) {
       const outcome = share === null ? 'unknown' : 'not-applied';
@@ -195,9 +199,10 @@ export class Admission {
   }
 
   /** Returns true if {@link admit} would accept the command. */
-  canAdmitCommand(share: Amount, bytes: number, timeoutMs: number): boolean {
+  canAdmitCommand(share: HandleShare, bytes: number, timeoutMs: number): boolean {
+    if (!this.#handleLimits.hasCapacity(share, bytes, false)) return false;
+    if (share.isUrgent) return true;
     return (
-      this.#handleLimits.hasCapacity(share, bytes, false) &&
       this.#groupLimits.hasCapacity(this.#commandCounter, bytes, share.calls > 0) &&
       !(this.#wasBacklogFull && this.#backlog.refusal(this.#commandCounter.calls + 1, timeoutMs) !== null)
     );
@@ -304,7 +309,9 @@ export class Admission {
   ): Overloaded {
     const amount = Math.min(Math.max(excess, limit * RETRY_DRAIN_SHARE), inUse) * part;
     const retryAfterMs = clampRetryAfterMs(waiting.estimateDrainMs(unit, amount));
-    return new Overloaded(what, { bound, limit, inUse, retryAfterMs }, outcome);
+    // A large command can exceed a limit of which little is in use.
+    const subject = unit === 'bytes' ? `for a command of ${excess + limit - inUse} bytes, ${what}` : what;
+    return new Overloaded(subject, { bound, limit, inUse, retryAfterMs }, outcome);
   }
 
   /** Resolves when the handle has capacity for a command. Waiters are served in order. */

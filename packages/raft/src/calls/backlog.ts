@@ -167,15 +167,15 @@ export class Backlog {
 
   #overloadedError(waiting: number, timeoutMs: number): Overloaded {
     const retryAfterMs = clampRetryAfterMs(this.#appendRate.estimateDrainMs(waiting / 2));
-    if (this.#commitIndex === null) {
-      // A follower does not know the leader's backlog, only the rate at which its forwarded commands are
-      // accepted.
-      const taken = this.#estimateCommitsWithin(timeoutMs);
-      const limit = Number.isFinite(taken) ? Math.floor(taken) : 0;
-      const facts = { bound: 'maxUncommitted', limit, inUse: waiting, retryAfterMs };
-      return new Overloaded('the queue of commands for the leader', facts);
+    const { capacity } = this;
+    // A follower does not know the leader's backlog, and a leader with a slow disk has a short one. Both know
+    // the rate at which their commands are appended.
+    if (this.#commitIndex === null || hasCapacity(capacity)) {
+      const limit = Math.min(waiting, Math.floor(this.#estimateCommitsWithin(timeoutMs)));
+      const facts = { bound: 'commitsWithinTimeout', limit, inUse: waiting, retryAfterMs };
+      return new Overloaded('the queue of commands for the log', facts);
     }
-    const byBytes = this.capacity.bytes <= 0;
+    const byBytes = capacity.bytes <= 0;
     const facts = byBytes
       ? { bound: 'maxUncommittedBytes', limit: this.#limits.maxUncommittedBytes, inUse: this.#bytes }
       : { bound: 'maxUncommitted', limit: this.#maxEntries, inUse: this.#entryCount };

@@ -81,7 +81,7 @@ export type CreateCallerError = (outcome: Outcome, id: CommandId | null) => Smal
 
 /**
  * Owns this node's pending requests from call to result; no other class modifies them. They are queued in
- * call order, and are proposed or forwarded in that order.
+ * call order, and are proposed or forwarded in that order. The requests of urgent handles go first.
  *
  * A session request is resent under the same sequence number after every change of leader, until this node
  * applies any copy of the request. If its caller gives up first, a no-op (a fill) replaces the request, so
@@ -165,7 +165,9 @@ export class Commands implements PendingCommands {
 
   /** Returns true if a request up to this number is still queued. */
   hasQueued(through: number): boolean {
-    const oldest = this.#queue.find(({ state }) => state === 'queued');
+    const oldest = this.#queue.find(
+      (each) => each.state === 'queued' && (!isUrgent(each) || each.number <= through),
+    );
     return oldest !== undefined && oldest.number <= through;
   }
 
@@ -285,7 +287,9 @@ export class Commands implements PendingCommands {
       this.#queue = this.#queue.filter(({ state }) => state === 'queued');
       this.#sweepAtLength = 2 * this.#queue.length + SWEEP_THRESHOLD;
     }
-    this.#queue.push(request);
+    const firstOrdinary = isUrgent(request) ? this.#queue.findIndex((each) => !isUrgent(each)) : -1;
+    if (firstOrdinary === -1) this.#queue.push(request);
+    else this.#queue.splice(firstOrdinary, 0, request);
   }
 
   /** Returns an envelope for a command whose result no caller waits for. */
@@ -322,7 +326,7 @@ export class Commands implements PendingCommands {
    * a batch with the latter in pieces, but the index of a `feed` command is computed from the first index of
    * its batch.
    */
-  dequeue(maxEntries: number, maxBytes: number): readonly Request[] {
+  dequeue(maxEntries: number, maxBytes: number, onlyUrgent = false): readonly Request[] {
     if (this.#queue.length === 0) return [];
     const requests: Request[] = [];
     let entries = 0;
@@ -332,6 +336,7 @@ export class Commands implements PendingCommands {
     let hasUnprepared = false;
     for (const request of this.#queue) {
       if (request.state === 'queued') {
+        if (onlyUrgent && !isUrgent(request)) break;
         const more = Math.max(1, request.commands.length);
         if (requests.length > 0 && (entries + more > maxEntries || bytes + request.bytes > maxBytes)) break;
         hasFed ||= request.kind.type === 'feed';
@@ -343,7 +348,7 @@ export class Commands implements PendingCommands {
       }
       taken += 1;
     }
-    this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
+    if (taken > 0) this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
     for (const request of requests) {
       if (request.envelopes.length === 0) request.envelopes = this.#assignSequence(request);
       request.isDequeued = true;
@@ -358,7 +363,9 @@ export class Commands implements PendingCommands {
       request.isDequeued = false;
       if (request.state !== 'done') request.state = 'queued';
     }
-    this.#queue = [...requests, ...this.#queue].sort((a, b) => a.number - b.number);
+    this.#queue = [...requests, ...this.#queue].sort(
+      (a, b) => Number(isUrgent(b)) - Number(isUrgent(a)) || a.number - b.number,
+    );
   }
 
   /** Marks requests as sent to the leader of `term`. */
@@ -726,4 +733,8 @@ export class Commands implements PendingCommands {
       request.calls?.settle(request.writeNumber);
     }
   }
+}
+
+function isUrgent({ calls }: Request): boolean {
+  return calls?.pending.isUrgent === true;
 }

@@ -37,7 +37,7 @@ export interface ForwardedBatch {
 export type ForwardedQueueContext = Pick<GroupContext, 'consensus' | 'limits' | 'send'>;
 
 /** The memory that an envelope needs in addition to its bytes. */
-const OVERHEAD_BYTES = 256;
+export const OVERHEAD_BYTES = 256;
 
 /**
  * Holds the batches of commands that followers have forwarded to this leader, in order of arrival, and

@@ -24,6 +24,12 @@ export interface Amount {
   bytes: number;
 }
 
+/** The pending calls of one handle. */
+export interface HandleShare extends Amount {
+  /** See `GroupInternals.urgentHandle`. */
+  readonly isUrgent: boolean;
+}
+
 /**
  * The state of one handle: its client session, its share of the pending calls, and their order. Commands need
  * no extra ordering, because they are queued, forwarded and appended in call order. This class orders the
@@ -38,7 +44,7 @@ export interface Amount {
 export class HandleCalls {
   readonly session = new HandleSession();
   /** The handle's pending calls, as counted by `Admission`. */
-  readonly pending: Amount = { calls: 0, bytes: 0 };
+  readonly pending: HandleShare;
   #writeCount = 0;
   /** All writes up to this number have settled, as have those in `#settledOutOfOrder`. */
   #settledThrough = 0;
@@ -49,6 +55,10 @@ export class HandleCalls {
   readCount = 0;
   /** Callbacks that wait until no command is pending. */
   #idleCallbacks: (() => void)[] = [];
+
+  constructor(isUrgent = false) {
+    this.pending = { calls: 0, bytes: 0, isUrgent };
+  }
 
   /** True while any command is pending. */
   get isWriting(): boolean {

@@ -51,11 +51,12 @@ export interface HandlePort<Command, Query, Result> {
 /** Sends commands and queries to a group, and keeps them in order. */
 export class Handle<Command, Query, Result> implements GroupHandle<Command, Query, Result> {
   readonly #port: HandlePort<Command, Query, Result>;
-  readonly #calls = new HandleCalls();
+  readonly #calls: HandleCalls;
   #closed = false;
 
-  constructor(port: HandlePort<Command, Query, Result>) {
+  constructor(port: HandlePort<Command, Query, Result>, isUrgent = false) {
     this.#port = port;
+    this.#calls = new HandleCalls(isUrgent);
   }
 
   execute(command: Command, options: CommandOptions = {}): Promise<Executed<Result>> {

@@ -67,6 +67,13 @@ export interface GroupInternals {
    */
   checkpointActivity(): { readonly hasSnapshot: boolean; readonly progressCount: number };
   /**
+   * Returns a handle for lease renewals. Its commands overtake the queued commands of other handles, and only
+   * its own limits can refuse them.
+   */
+  urgentHandle<Command, Query, Result>(
+    this: Group<Command, Query, Result>,
+  ): GroupHandle<Command, Query, Result>;
+  /**
    * Begins the stop of a service, as `ActionDrain.stop` describes. `close()` does so too, but a node must
    * serve its actions' calls until they have ended.
    */
@@ -118,6 +125,10 @@ export class GroupFacade<Command, Query, Result>
 
   handle(): GroupHandle<Command, Query, Result> {
     return new Handle(this.#runtime);
+  }
+
+  urgentHandle<Command, Query, Result>(): GroupHandle<Command, Query, Result> {
+    return new Handle(this.#runtime, true);
   }
 
   get memory(): GroupMemory {

@@ -78,6 +78,19 @@ describe('a leader’s uncommitted backlog', () => {
     backlog.setFull(false);
     expect(backlog.refusal(1_100, 10_000)).toBeNull();
   });
+
+  it('is not named in a refusal while it has capacity', async () => {
+    const { sim, backlog, look, propose } = createHarness();
+    backlog.setFull(true);
+    for (let last = 1; last <= 40; last++) {
+      await sim.runFor(100);
+      propose(1);
+      backlog.recordAppended(1);
+      look(last - 1);
+    }
+    expect(backlog.refusal(100, 10_000)?.message).toMatch(/\(commitsWithinTimeout: 100 of 7\d\)/);
+    expect(backlog.timeoutError(3)).toMatchObject({ bound: 'commitsWithinTimeout', inUse: 3, limit: 3 });
+  });
 });
 
 describe('a full backlog at the leader', () => {
@@ -100,7 +113,7 @@ describe('a full backlog at the leader', () => {
       code: 'OVERLOADED',
       outcome: 'not-applied',
       retryable: true,
-      bound: 'maxUncommitted',
+      bound: 'commitsWithinTimeout',
       limit: expect.closeTo(750, -1),
       inUse: 800,
       retryAfterMs: expect.closeTo(4_000, -2),

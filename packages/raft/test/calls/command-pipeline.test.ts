@@ -134,6 +134,41 @@ function createHarness(given: Partial<Limits> = {}, beforeAppend: BeforeAppend =
   };
 }
 
+describe('the commands of an urgent handle', () => {
+  const enqueue = (commands: Commands, calls: HandleCalls, value: number, bytes = 1): void =>
+    void commands.send([new Uint8Array(bytes).fill(value)], { type: 'feed' }, calls, {}, () => {});
+
+  it('pass a full queue, and overtake it in their own order', () => {
+    const { own, proposals, log } = createHarness({ maxPending: 2 });
+    const urgent = new HandleCalls(true);
+    for (const value of [1, 2]) enqueue(own, new HandleCalls(), value);
+    expect(() => enqueue(own, new HandleCalls(), 3)).toThrow('maxPending');
+    for (const value of [8, 9]) enqueue(own, urgent, value);
+    proposals.endTurn(false);
+    expect(log).toEqual([8, 9, 1, 2]);
+  });
+
+  it('stay in front when the leader has refused a batch', () => {
+    const { commands, send, arrive, proceed, log } = createHarness();
+    send(1);
+    arrive(0);
+    enqueue(commands, new HandleCalls(true), 9);
+    proceed(3);
+    expect(log).toEqual([9, 1]);
+  });
+
+  it('find only a few megabytes of forwarded commands ahead of them', () => {
+    const { commands, forwarding, forwards, arrive, proceed, log } = createHarness();
+    for (let value = 1; value <= 6; value++) enqueue(commands, new HandleCalls(), value, 3_000_000);
+    forwarding.endTurn();
+    enqueue(commands, new HandleCalls(true), 9);
+    forwarding.endTurn();
+    while (forwards.length > 0) arrive(Number.POSITIVE_INFINITY);
+    proceed(12);
+    expect(log).toEqual([1, 2, 9, 3, 4, 5, 6]);
+  });
+});
+
 describe('a forwarded command', () => {
   it('H6: is accepted only in the term that it names, however late the leader handles it', () => {
     // The command must not be accepted in a later term: the follower may have applied an entry of that term,

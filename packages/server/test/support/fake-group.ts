@@ -166,6 +166,10 @@ export class FakeGroup implements KvGroup, GroupInternals {
     return this;
   }
 
+  urgentHandle(): never {
+    return this as never;
+  }
+
   submit(command: KvCommand, done: Done<Executed<KvResult>>, { as, through }: CommandOptions = {}): void {
     this.#defer(() => {
       const error = this.failures.shift();

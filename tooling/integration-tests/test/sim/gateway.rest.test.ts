@@ -141,6 +141,27 @@ describe('a burst of typed calls', () => {
   });
 });
 
+describe('a lease renewal', () => {
+  it.each(['leader', 'follower'])(
+    'overtakes the writes that many handles have queued on the %s',
+    async (role) => {
+      const { cluster, sim, leader, member } = await start({
+        join: { limits: { maxUncommittedBytes: MIB } },
+      });
+      sim.network.set({ bytesPerMs: 20_000 });
+      const node = role === 'leader' ? leader : member;
+      const calls = new TypedCalls(node.group, createGateway(node), node.sim.ports.clock);
+      const write = set('key', 'v'.repeat(MIB / 2));
+      let written = 0;
+      for (const handle of times(60, () => node.group.handle())) handle.submit(write, () => written++);
+      await sim.runFor(1);
+      await sim.complete(calls.execute(acquire('held')));
+      expect(written).toBeLessThan(20);
+      expect(await cluster.untilLeader()).toBe(leader);
+    },
+  );
+});
+
 describe('a command whose cost depends on the state', () => {
   const copy = (to: string): KvCommand => ({ op: 'copy', key: 'big', to, when: 'always' });
 

@@ -50,6 +50,7 @@ export const LIMITS: Limits = {
   ],
   'raft/deadlines': [{ name: 'GRANULARITY_MS', values: [1, 100] }],
   'raft/forwarding': [
+    { name: 'MAX_UNANSWERED_BYTES', values: [4_096, 65_536] },
     {
       name: 'SLOW_START',
       values: [
