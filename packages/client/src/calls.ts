@@ -33,6 +33,8 @@ const RENEWAL_OVERDUE_SHARE = 1 / 3;
 const MAX_RENEWAL_OVERDUE_SHARE = 2 / 3;
 /** A node gets at least this long for a renewal, besides the round trip. */
 const MIN_RENEWAL_WAIT_MS = 100;
+/** The client reports at each tick that it still waits for jobs, once their call is this old. */
+const LATE_GRANT_MS = 100;
 /** A write of this size can hold up a renewal on a slow line. */
 const LARGE_WRITE_BYTES = 32 * 1024;
 /**
@@ -60,6 +62,8 @@ export interface CallSpec {
   readonly request?: OutgoingRequest;
   /** The keyspace's command or query; null for a custom state machine. */
   readonly operation: KvCommand | KvQuery | null;
+  /** True if the answer leases jobs, which the node renews while the client reports that it still waits. */
+  readonly grantsJobs?: boolean;
   /** Called instead of resolving the call's promise, if the answer arrives after the caller has given up. */
   readonly orphaned?: (id: number, answer: Answer) => void;
 }
@@ -189,6 +193,12 @@ export class Calls {
    */
   get isBusy(): boolean {
     return this.#pending.size > 0 || this.#sent.size > 0;
+  }
+
+  /** The age of the oldest call that the node has not answered; 0 if there is none. */
+  get longestWaitMs(): number {
+    for (const { calledAt } of this.#sent.values()) return this.#deps.clock.now() - calledAt;
+    return 0;
   }
 
   /** True while a query of a custom state machine is in flight. */
@@ -375,6 +385,12 @@ export class Calls {
       const since = this.#withheld.has(call) ? call.calledAt : Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
+    for (const { id, spec, isSettled, calledAt } of [
+      ...this.#sent.values(),
+      ...this.#heldAnswers.map(({ call }) => call),
+    ])
+      if (spec.grantsJobs && !isSettled && now > calledAt + LATE_GRANT_MS)
+        this.#deps.link.send({ id, credit: 0 });
     this.#deps.backoff.sweep();
     if (this.#isClosing) this.#failWithheld();
     this.#resendDue();

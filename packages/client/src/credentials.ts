@@ -52,6 +52,11 @@ export class Credentials {
     return this.#currentTicket ?? '';
   }
 
+  /** The ticket that will expire last. Its installation may still wait behind an upload. */
+  get newest(): string {
+    return this.#unconfirmedTicket ?? this.current;
+  }
+
   get hasTicket(): boolean {
     return this.fetcher !== null || this.current !== '';
   }

@@ -16,9 +16,11 @@ import {
   type KvResult,
   kvResults,
   OK,
+  takeTermsOf,
 } from '@smalti/keyspace/internal/wire';
 import { lostPagesError } from './calls.ts';
 import type { Connection } from './connection.ts';
+import { LeaseRenewals } from './lease-renewals.ts';
 import type { Answer } from './protocol/frames.ts';
 import { MAX_SUBSCRIPTIONS } from './protocol/limits.ts';
 import { decodePlain, encodePlain } from './protocol/plain-value.ts';
@@ -31,6 +33,7 @@ const HIGH_SUBSCRIPTION_COUNT = 0.75 * MAX_SUBSCRIPTIONS;
 /** Returns the backend on which the typed API of a client runs. */
 export function remoteBackend(connection: Connection): RemoteBackend {
   const { link, subscriptions, mirrors, platform } = connection;
+  const renewals = new LeaseRenewals(connection);
   const read = async (query: KvQuery, consistency: Consistency, conditions: boolean, options?: Call) =>
     (await connection.read({ query: encode(query), conditions }, consistency, { operation: query }, options))
       .answer;
@@ -38,10 +41,11 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     hasTicket: link.credentials.hasTicket,
     async execute(command, options) {
       const kind = /* mark: is-renewal */ isRenewal(command) ? 'renewal' : 'write';
-      const { answer } = await connection.call(
-        { kind, payload: encode(command), operation: command },
-        options,
-      );
+      const grantsJobs = takeTermsOf(command) !== undefined;
+      const spec = { kind, payload: encode(command), operation: command, grantsJobs } as const;
+      const { answer } = await (kind === 'write'
+        ? connection.call(spec, options)
+        : renewals.send(spec, options));
       return decodePlaced(answer);
     },
     query: async (query, consistency, options) =>

@@ -137,9 +137,9 @@ it('fails a repeated read if the client session ends before the connection does'
   const failure = toWireFailure(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
   let reads = 0;
   const { respond } = nodes;
-  nodes.respond = (request, url) => {
+  nodes.respond = (request, ...rest) => {
     if (request.read != null) return ++reads > 1 ? { answer } : undefined;
-    return request.write != null ? { failure } : respond(request, url);
+    return request.write != null ? { failure } : respond(request, ...rest);
   };
   const cell = nodes.client.cell('read');
   const ends = Promise.all([awaitOutcome(cell.get()), awaitOutcome(cell.set(1))]);

@@ -124,8 +124,8 @@ it.each([2, 3])('a query that has met %i losses stays ahead of resent and new wr
     attempt <= losses ? crashAfter(10, each) : ANSWER,
   );
   const { respond } = nodes;
-  nodes.respond = (request, url) => {
-    if (!request.write) return respond(request, url);
+  nodes.respond = (request, ...rest) => {
+    if (!request.write) return respond(request, ...rest);
     return nodes.sockets.length > losses ? { answer: { index: 1 } } : undefined;
   };
   const calls = [query(), write()];

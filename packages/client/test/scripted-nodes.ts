@@ -30,7 +30,7 @@ export class ScriptedNodes {
    * Returns the reply to any other request, if there is one. By default only a request for a client session
    * gets one.
    */
-  respond: (request: Request, url: string) => OutgoingReply | undefined = grantSession;
+  respond: (request: Request, url: string, connection: number) => OutgoingReply | undefined = grantSession;
   isReachable: (url: string) => boolean = () => true;
   hasLeader: (connection: number, url: string) => boolean = () => true;
   applied: (connection: number) => number = () => 0;
@@ -42,6 +42,8 @@ export class ScriptedNodes {
   /** The protocol version that the nodes choose. */
   version = 1;
   isSilent = false;
+  /** The numbers of the connections on which the nodes send nothing. */
+  readonly silentSockets = new Set<number>();
   roundTripMs = 2;
   ticketLifeMs = 0;
   /** The subject that the nodes report. */
@@ -109,7 +111,8 @@ export class ScriptedNodes {
         stalled: this.isStalled(url),
         applied: this.applied(number),
       }).slice();
-      if (!this.isSilent) setTimeout(() => events.received(frame), this.roundTripMs);
+      if (!this.isSilent && !this.silentSockets.has(number))
+        setTimeout(() => events.received(frame), this.roundTripMs);
     };
     const welcome = () => ({
       welcome: {
@@ -147,7 +150,7 @@ export class ScriptedNodes {
         reply();
       } else if (renew != null) validate(id, renew);
       else {
-        const response = this.respond(request, url);
+        const response = this.respond(request, url, number);
         if (response !== undefined) reply({ id, ...response });
       }
       return true;

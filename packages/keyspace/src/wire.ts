@@ -4,7 +4,13 @@
  */
 
 export { OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
-export { isRenewal, type MirroredQuery, mirrorTypeOf, overlaps } from './machine/client-facts.ts';
+export {
+  isRenewal,
+  type MirroredQuery,
+  mirrorTypeOf,
+  overlaps,
+  takeTermsOf,
+} from './machine/client-facts.ts';
 export type {
   KvCommand,
   KvCondition,

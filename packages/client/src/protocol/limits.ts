@@ -19,6 +19,11 @@ export const MAX_HELLO_BYTES = 16 * KIB;
  */
 export const FRAME_BYTES = 256 * KIB;
 /**
+ * A node reads a frame of this size even while the ticket's subject has used up its time. A connection for
+ * lease renewals keeps its frames below it.
+ */
+export const SMALL_FRAME_BYTES = KIB;
+/**
  * A client keeps at most this many calls of each kind in flight: ordered calls, weak reads and lease
  * renewals.
  */

@@ -1,3 +1,4 @@
+import type { Timer } from '@smalti/core';
 import {
   type KvCommand,
   type KvResult,
@@ -83,14 +84,21 @@ export class Claim {
   /** Asks for a permit. A holder that asks again keeps its permit and its token. */
   async ask(rank: WaiterRank, call: Call): Promise<Permit | Refusal> {
     const { name, ttlMs: ttl, permits, note } = this.terms;
+    const { clock } = this.client;
+    // A grant can wait behind other replies for longer than its lease. Without a grant, a renewal does nothing.
+    const renewLater = (): Timer =>
+      clock.setTimer(ttl / 3, () => {
+        timer = renewLater();
+        this.client.execute(this.#renewal, { timeoutMs: ttl }).catch(() => {});
+      });
+    let timer = renewLater();
     const { result, until } = await this.#send(
       { op: 'lock', name, holder: this.holder, ttl, permits, note, ...rank },
       call,
-    );
+    ).finally(() => timer.cancel());
     // The end of a holder's lease needs no request, because it wakes the first waiter as a release does.
     if (result.kind === 'expiry') return { retryMs: waiterRefreshMs(ttl), time: result.time };
     if (result.kind !== 'integer') return ASK_AGAIN;
-    const { clock } = this.client;
     // A request that had to wait, for a leader or behind a burst of writes, has used up much of its lease.
     // Renew the lease first, so that the work does not begin with only the remainder.
     const safeUntil = until - clock.now() < RENEW_SHARE * ttl ? await this.renew(call) : until;
@@ -101,12 +109,14 @@ export class Claim {
 
   /** Returns the new end of the lease, or null if the lock is not held any more. */
   async renew(call: Call): Promise<number | null> {
-    const { name, ttlMs: ttl, permits, note } = this.terms;
-    const { result, until } = await this.#send(
-      { op: 'acquire', name, holder: this.holder, ttl, permits, note, when: 'held' },
-      call,
-    );
+    const { result, until } = await this.#send(this.#renewal, call);
     return result.kind === 'integer' ? until : null;
+  }
+
+  /** The group keeps the note of the grant, so a renewal needs none. */
+  get #renewal(): KvCommand {
+    const { name, ttlMs: ttl, permits } = this.terms;
+    return { op: 'acquire', name, holder: this.holder, ttl, permits, note: '', when: 'held' };
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { ClientFacts } from '../operation/operation.ts';
+import type { JobTerms } from '../types/jobs/job-options.ts';
 import type { OperationRow } from './operations.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
 
@@ -74,6 +75,12 @@ export function isRenewal(command: KvCommand): boolean {
     renews !== undefined &&
     Object.entries(renews).every(([field, value]) => Reflect.get(command, field) === value)
   );
+}
+
+/** Returns the worker's options if the command leases jobs, and otherwise undefined. */
+export function takeTermsOf(command: KvCommand): JobTerms | undefined {
+  if (command.op === 'takejobs') return command.terms;
+  return command.op === 'finishjobs' ? command.next?.[0] : undefined;
 }
 
 /** Returns false if the command cannot change the result of the query. */

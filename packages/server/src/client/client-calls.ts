@@ -1,7 +1,7 @@
 import { MAX_CALLS_PER_LANE, type Read, type Write } from '@smalti/client/internal';
 import { type Cursor, SmaltiError, type Timer } from '@smalti/core';
 import type { ClientSessionId, CommandId } from '@smalti/core-internal';
-import type { KvQuery, KvResult } from '@smalti/keyspace';
+import type { KvCommand, KvQuery, KvResult } from '@smalti/keyspace';
 import { Fifo, READ_BARRIER } from '@smalti/keyspace/internal';
 import { type Gateway, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, Executed, GroupHandle } from '@smalti/raft';
@@ -13,6 +13,7 @@ import { decodeCommand, encodeKvResult, isNodeFault, toCallError } from './call-
 import { BARRIER_QUERY, type ClientContext, type Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
+import { GrantedJobs } from './granted-jobs.ts';
 import { LimitedQueries } from './limited-queries.ts';
 import type { QueryOutcome } from './query-limiter.ts';
 import { type ServiceOutcome, ServiceQueries } from './service-queries.ts';
@@ -72,6 +73,8 @@ interface WaitingCall {
 export class ClientCalls {
   /** The payload bytes of the calls that have not been started. */
   waitingBytes = 0;
+  /** Null unless the machine is the keyspace. */
+  readonly grantedJobs: GrantedJobs | null;
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
   readonly #rights: ClientRights;
@@ -110,6 +113,9 @@ export class ClientCalls {
     const { queryLimiter, serviceHooks, clock } = context;
     this.#serviceQueries = serviceHooks && new ServiceQueries(serviceHooks, this.#tenant, outbox);
     this.#limitedQueries = queryLimiter && new LimitedQueries(queryLimiter, outbox, this.#tenant, clock);
+    this.grantedJobs = usesKeyspace(context.service)
+      ? new GrantedJobs(clock, (command) => this.#sendRenewal(command, 0))
+      : null;
   }
 
   /**
@@ -182,6 +188,7 @@ export class ClientCalls {
       throw protocolError(
         `write ${write.sequence} has an invalid sequence number, or acknowledges replies that were not sent (through ${write.through})`,
       );
+    this.grantedJobs?.acknowledge(write.through);
     const as = { session: this.#session, sequence: write.sequence };
     const arrivedAt = this.#context.clock.now();
     let accepted: AcceptedCommand | undefined;
@@ -360,6 +367,15 @@ export class ClientCalls {
       (error, executed) => {
         this.#countInFlight('writes', -1, bytes);
         this.#window.settled(verdict, bytes, now, this.#orderedCalls.size > 0);
+        // A resent write may have been applied long ago.
+        if (executed !== null)
+          this.grantedJobs?.record(
+            id,
+            as.sequence,
+            command as KvCommand,
+            executed.result as KvResult,
+            write.first ? now : Number.NEGATIVE_INFINITY,
+          );
         const end = executed ?? (error as SmaltiError);
         if (error !== null && !isLoggedFailure(error)) this.#failWrite(id, as, error);
         else if (this.#serviceQueries === null) this.#answerWrite(id, end);
@@ -441,9 +457,7 @@ export class ClientCalls {
   }
 
   #renewLease(id: number, bytes: Uint8Array): void {
-    const { service, renewals, limitedRenewals } = this.#context;
-    const tenant = this.#tenant;
-    const command = decodeCommand(service, bytes);
+    const command = decodeCommand(this.#context.service, bytes);
     if (this.#gateway.rules.priorityOf(command) !== 'renewal')
       throw protocolError('only a lease renewal may have no sequence number');
     if (this.#inFlight.renewals >= MAX_CALLS_PER_LANE)
@@ -454,23 +468,27 @@ export class ClientCalls {
       this.#fail(id, error);
       return;
     }
-    if (!tenant.hasCapacity('renewals')) {
+    if (!this.#tenant.hasCapacity('renewals')) {
       this.#outbox.fail(id, overloaded("the ticket's subject is renewing too many leases at once"));
       return;
     }
     this.#inFlight.renewals++;
-    tenant.add('renewals', 1);
-    if (tenant.isLimited) tenant.charge(transferMs(bytes.length) + this.#gateway.estimateMs(command));
-    void (tenant.isLimited ? limitedRenewals : renewals)
-      .execute(command)
+    void this.#sendRenewal(command, bytes.length)
       .then(
         ({ result, at }) => this.#sendAnswer(id, result, at, 'unknown'),
         (error: unknown) => this.#fail(id, error),
       )
-      .then(() => {
-        this.#inFlight.renewals--;
-        tenant.add('renewals', -1);
-      });
+      .then(() => this.#inFlight.renewals--);
+  }
+
+  #sendRenewal(command: unknown, bytes: number): Promise<Executed<unknown>> {
+    const { renewals, limitedRenewals } = this.#context;
+    const tenant = this.#tenant;
+    tenant.add('renewals', 1);
+    if (tenant.isLimited) tenant.charge(transferMs(bytes) + this.#gateway.estimateMs(command));
+    return (tenant.isLimited ? limitedRenewals : renewals)
+      .execute(command)
+      .finally(() => tenant.add('renewals', -1));
   }
 
   #startQuery(id: number, read: Read): boolean {
