@@ -1,4 +1,4 @@
-import { processHeap, type ServedSettings, usesKeyspace } from '@smalti/node/internal';
+import { type ServedSettings, usesKeyspace } from '@smalti/node/internal';
 import type { Protocols } from '@smalti/node/internal/types';
 import type { HttpLimits } from './http/http-server.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/protocol/limits.ts';
@@ -6,11 +6,6 @@ import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/protocol/limits.ts'
 const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
 const DEFAULT_HANDLE_PENDING = 1_024;
 const DEFAULT_HANDLE_BYTES = 16 * 1024 * 1024;
-/**
- * The share of the heap for Redis clients. The state may not use the last quarter of the heap, and the
- * clients get half of that quarter.
- */
-const CLIENT_HEAP_SHARE = 1 / 8;
 
 /** Creates the Redis and HTTP servers of a node. Each protocol's code is loaded when its port is opened. */
 export const protocols: Protocols = {
@@ -34,7 +29,7 @@ export const protocols: Protocols = {
 function respLimits({ limits, servers }: ServedSettings): Partial<RespLimits> {
   const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = limits;
   const { maxHandlePending = DEFAULT_HANDLE_PENDING, maxHandleBytes = DEFAULT_HANDLE_BYTES } = limits;
-  const { maxRespConnections, maxClientBytes = Math.floor(processHeap.limit * CLIENT_HEAP_SHARE) } = servers;
+  const { maxRespConnections, maxClientBytes } = servers;
   const { maxOutstanding, maxOutstandingBytes } = { ...DEFAULT_RESP_LIMITS, ...servers };
   return {
     // When a connection has used up the flow-control credit of its group handle, the server pauses reading
@@ -54,9 +49,10 @@ function httpLimits({
   allowedOrigins = [],
 }: ServedSettings): Partial<HttpLimits> {
   const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = limits;
-  const { maxHttpConnections, ticketSharePercent } = servers;
+  const { maxHttpConnections, maxClientBytes, ticketSharePercent } = servers;
   return {
     maxValueBytes: maxCommandBytes,
+    maxClientBytes,
     adminToken,
     allowedOrigins,
     ticketSharePercent,

@@ -3,33 +3,26 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
 import { type Logger, onAbort } from '@smalti/core';
-import { type Access, type NodeService, processHeap } from '@smalti/node/internal';
+import type { Access, NodeService } from '@smalti/node/internal';
 import {
   clearTimeout,
   performance,
   setImmediate,
   setTimeout,
+  type Timeout,
   vmWatchdog,
 } from '@smalti/platform-node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { ClientMemory, Evictor, type MemoryHolder } from '../shares/client-memory.ts';
 import { processClock } from '../shares/process-clock.ts';
-import { ReplyBudget, replyBudgetOf } from '../shares/reply-budget.ts';
+import { replyBudgetOf } from '../shares/reply-budget.ts';
+import type { RequestAccount, RequestBudget } from '../shares/request-budget.ts';
 import type { Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
 import { type ClientContext, createClientContext, dismissalError } from './client-context.ts';
-import { FrameIntake } from './frame-intake.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
 /** A socket is destroyed if its client has not completed the close after this time. */
 const CLOSE_TIMEOUT_MS = 5_000;
-/**
- * The unread messages and small unfinished frames of all clients may take this share of the heap limit. The
- * budget for frames has the same size.
- */
-const HEAP_SHARE = 1 / 8;
-const MEMORY_WARNING =
-  'closing client connections: their unread messages and unfinished requests together exceed an eighth of the heap limit';
 
 /**
  * When the node has no capacity for a new client, a socket that has not been welcomed after this time is
@@ -45,7 +38,7 @@ const PING_MS = 15_000;
 /** A socket is destroyed when this many pings in a row have had no answer. */
 const MAX_UNANSWERED_PINGS = 9;
 /**
- * While a client's frame arrives slowly, the node sends a frame at this interval, because the client's ping
+ * While a client's frame arrives slowly or is paused, the node sends a frame at this interval, because the client's ping
  * is stuck behind its frame.
  */
 const PROGRESS_FRAME_EVERY_MS = 250;
@@ -54,13 +47,12 @@ const CONTROL_HEADER_BYTES = 6;
 /** A proxy may fragment messages (RFC 6455, 5.4). The largest one passes in fragments of this size. */
 const MIN_FRAGMENT_BYTES = 128;
 
-/** A connection's socket, and the memory that it held when it was last measured. */
-interface Client extends MemoryHolder {
+/** A connection and its socket. */
+interface Client {
   readonly connection: ClientConnection;
   readonly socket: WebSocket;
   readonly connectedAt: number;
-  readonly intake: FrameIntake;
-  held: number;
+  destroy(): void;
 }
 
 /** Serves the clients of `connectSmalti` over WebSockets. */
@@ -68,19 +60,14 @@ export class ClientEndpoint {
   readonly #context: ClientContext;
   readonly #server: WebSocketServer;
   readonly #clients = new Set<Client>();
-  readonly #memory: ClientMemory;
-  /**
-   * Covers large incoming frames and the calls that wait. Those calls may be waiting for room for replies, so
-   * they must not take that room themselves.
-   */
-  readonly #frameBudget: ReplyBudget;
-  readonly #maxFrameBytes: number;
+  readonly #requestBudget: RequestBudget;
 
   constructor(
     service: NodeService,
     group: ClientContext['group'],
     access: Access,
     shares: Shares,
+    requestBudget: RequestBudget,
     maxCommandBytes: number,
     logger: Logger,
   ) {
@@ -97,18 +84,8 @@ export class ClientEndpoint {
       logger,
       watchdog: vmWatchdog,
     });
-    const evictor = new Evictor(MEMORY_WARNING, logger, processClock);
-    this.#memory = new ClientMemory(Math.floor(processHeap.limit * HEAP_SHARE), this.#clients, evictor);
+    this.#requestBudget = requestBudget;
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
-    this.#maxFrameBytes = maxPayload;
-    // Within the budget no socket is paused, because lease renewals would wait behind the paused frame.
-    this.#frameBudget = new ReplyBudget({
-      clock: processClock,
-      logger,
-      gateway: service.gateway,
-      bytes: Math.floor(processHeap.limit * HEAP_SHARE),
-      maxUnsentBytes: Number.POSITIVE_INFINITY,
-    });
     const maxFragments = Math.ceil(maxPayload / MIN_FRAGMENT_BYTES);
     this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, maxFragments });
     onAbort([this.#context.renewals.ended], () => this.drain());
@@ -151,8 +128,24 @@ export class ClientEndpoint {
   #serve(socket: WebSocket, raw: Socket): void {
     let deadline = setTimeout(() => socket.terminate(), HELLO_TIMEOUT_MS);
     let isConnectionPaused = false;
+    let pauseTimer: Timeout | undefined;
+    /** The part of the next frame that has arrived. */
+    let partialBytes = 0;
     const pauseChanged = (): void =>
-      isConnectionPaused || intake.isPaused ? socket.pause() : socket.resume();
+      isConnectionPaused || account.isPaused ? socket.pause() : socket.resume();
+    const sendFrame = (): void => void (connection.isOpen && connection.wake());
+    const keepClientWaiting = (): void => {
+      clearTimeout(pauseTimer);
+      if (!account.isPaused) return;
+      pauseTimer = setTimeout(() => {
+        keepClientWaiting();
+        sendFrame();
+      }, PROGRESS_FRAME_EVERY_MS);
+    };
+    const charge = (): void => {
+      const { waitingBytes, startedBytes, hasUnsentReplies } = connection;
+      account.update(partialBytes, waitingBytes + startedBytes, waitingBytes > 0 && hasUnsentReplies);
+    };
     const connection: ClientConnection = new ClientConnection(this.#context, {
       remoteAddress: raw.remoteAddress,
       get unsentBytes() {
@@ -161,9 +154,9 @@ export class ClientEndpoint {
       send: (frame, written) => {
         socket.send(frame, () => {
           written();
-          this.#updateMemoryUse(client);
+          charge();
         });
-        this.#updateMemoryUse(client);
+        charge();
         if (connection.isOpen) clearTimeout(deadline);
       },
       pause(isPaused) {
@@ -178,34 +171,27 @@ export class ClientEndpoint {
       },
       defer: (work) => void setImmediate(work),
     });
-    const account = this.#frameBudget.open({
+    const account: RequestAccount = this.#requestBudget.open({
       client: connection.client,
       get subject() {
         return connection.subject;
       },
-      keepsOldData: false,
+      pauseChanged() {
+        pauseChanged();
+        keepClientWaiting();
+      },
       destroy: () => client.destroy(),
     });
-    const sendFrame = (): void => void (connection.isOpen && connection.wake());
-    const maxFrameBytes = this.#maxFrameBytes;
-    const intake = new FrameIntake({ account, clock: processClock, maxFrameBytes, pauseChanged, sendFrame });
     const client: Client = {
       connection,
       socket,
       connectedAt: processClock.now(),
-      intake,
-      held: 0,
-      client: connection.client,
-      get subject() {
-        return connection.subject;
-      },
       destroy: () => {
         clearTimeout(deadline);
         socket.terminate();
         connection.closed();
-        intake.endFrame();
         account.close();
-        if (this.#clients.delete(client)) this.#memory.changed(-client.held);
+        this.#clients.delete(client);
       },
     };
     this.#clients.add(client);
@@ -214,32 +200,23 @@ export class ClientEndpoint {
       isWelcomed ||= connection.isOpen;
       if (!isWelcomed) helloBytes += chunk.length;
       if (helloBytes > MAX_HELLO_BYTES) socket.terminate();
-      intake.received(chunk.length);
-      this.#updateMemoryUse(client);
+      partialBytes += chunk.length;
+      account.received(chunk.length);
     });
+    // This listener runs after that of `ws`, which has emitted the chunk's complete frames by then.
+    raw.on('data', charge);
     keepAlive(socket, raw, sendFrame);
     for (const control of ['ping', 'pong'])
-      socket.on(control, (data: Buffer) => intake.received(-(CONTROL_HEADER_BYTES + data.length)));
+      socket.on(control, (data: Buffer) => {
+        partialBytes = Math.max(0, partialBytes - CONTROL_HEADER_BYTES - data.length);
+      });
     socket.on('message', (frame: Buffer) => {
-      intake.endFrame();
+      partialBytes = 0;
+      account.completed();
       connection.receive(frame);
-      this.#updateMemoryUse(client);
     });
     socket.on('error', () => socket.terminate());
     socket.on('close', client.destroy);
-  }
-
-  /**
-   * Updates the recorded memory use of a connection. If the total is over the limit, connections are dropped,
-   * and their clients resend their calls.
-   */
-  #updateMemoryUse(client: Client): void {
-    const { connection, intake } = client;
-    intake.update(connection);
-    if (!this.#clients.has(client)) return;
-    const before = client.held;
-    client.held = connection.messageBytes + intake.unbudgetedBytes;
-    this.#memory.changed(client.held - before);
   }
 }
 

@@ -1,28 +1,30 @@
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { ReplyAccount, ReplyBudget, ReplyHolder } from '../shares/reply-budget.ts';
+import type { RequestAccount, RequestBudget, RequestHolder } from '../shares/request-budget.ts';
 import { clientAborted } from './http-error.ts';
 
 /**
- * Charges the request body and the response of one HTTP connection to the node's budget for replies. A
+ * Charges the request body and the response of one HTTP connection to the node's budgets. A
  * connection runs one request at a time.
  */
-export class HttpConnection implements ReplyHolder {
+export class HttpConnection implements RequestHolder, ReplyHolder {
   subject: string | null = null;
   keepsOldData = false;
   readonly client: string;
   readonly account: ReplyAccount;
+  readonly requestAccount: RequestAccount;
   readonly #socket: Socket;
   readonly #closing = new AbortController();
-  /** The room for a body that is arriving. It counts as unsent, because it waits for the client. */
-  #arrivingBytes = 0;
-  /** The room for a body that has arrived, or for a response that is being made. */
+  #request: IncomingMessage | null = null;
+  /** The capacity for a response that is being made. */
   #reservedBytes = 0;
 
-  constructor(socket: Socket, budget: ReplyBudget) {
+  constructor(socket: Socket, requests: RequestBudget, replies: ReplyBudget) {
     this.#socket = socket;
     this.client = socket.remoteAddress ?? '';
-    this.account = budget.open(this);
+    this.account = replies.open(this);
+    this.requestAccount = requests.open(this);
     if (socket.destroyed) this.destroy();
     else socket.once('close', () => this.destroy());
   }
@@ -35,6 +37,7 @@ export class HttpConnection implements ReplyHolder {
   /** Must be called before each request. */
   begin(response: ServerResponse, subject: string | null): void {
     this.subject = subject;
+    this.#request = response.req;
     // 'finish' comes before the next request starts.
     response.on('prefinish', this.#onEnded).on('finish', this.#onEnded);
   }
@@ -43,6 +46,12 @@ export class HttpConnection implements ReplyHolder {
     this.#socket.destroy();
     this.#closing.abort();
     this.account.close();
+    this.requestAccount.close();
+  }
+
+  pauseChanged(): void {
+    if (this.requestAccount.isPaused) this.#request?.pause();
+    else this.#request?.resume();
   }
 
   /**
@@ -65,20 +74,6 @@ export class HttpConnection implements ReplyHolder {
     });
   }
 
-  /** Waits for room for a request body. {@link bodyArrived} must follow. */
-  reserveBody(bytes: number): Promise<void> {
-    return this.whenAllowed(bytes, () => {
-      this.#arrivingBytes = bytes;
-    });
-  }
-
-  /** The body keeps its room until the response. */
-  bodyArrived(bytes: number): void {
-    this.#arrivingBytes = 0;
-    this.#reservedBytes = bytes;
-    this.#charge();
-  }
-
   /** Waits for room for a response of about this size. */
   reserveResponse(bytes: number): Promise<void> {
     return this.whenAllowed(bytes, () => {
@@ -93,12 +88,12 @@ export class HttpConnection implements ReplyHolder {
   }
 
   readonly #onEnded = (): void => {
-    this.#arrivingBytes = 0;
+    this.requestAccount.update(0, 0);
     this.#reservedBytes = 0;
     this.recordWritten();
   };
 
   #charge(): void {
-    this.account.update(this.#socket.writableLength + this.#arrivingBytes, this.#reservedBytes);
+    this.account.update(this.#socket.writableLength, this.#reservedBytes);
   }
 }

@@ -7,6 +7,7 @@ import { HttpConnection } from '../http-requests/http-connection.ts';
 import type { HttpEnv } from '../http-requests/raw-path.ts';
 import { isCallerPath } from '../http-routes/service-routes.ts';
 import { replyBudgetOf } from '../shares/reply-budget.ts';
+import { type RequestLimits, requestBudgetOf } from '../shares/request-budget.ts';
 import type { Shares } from '../shares/shares.ts';
 import { checkAccess } from './check-access.ts';
 import { enforceShare } from './enforce-share.ts';
@@ -26,31 +27,31 @@ const LISTING_PATHS: ReadonlySet<string> = new Set([...KEYSPACE_LISTING_PATHS, '
 /** The room that a page of a listing takes in the node's budget while it is made. */
 const PAGE_BYTES = 256 * 1024;
 
-export interface AdmissionLimits {
-  readonly maxValueBytes: number;
+export interface AdmissionLimits extends RequestLimits {
   readonly adminToken: string | null;
   readonly allowedOrigins?: readonly string[];
 }
 
 /**
- * Checks a request's origin, its credential and its ticket's share, and charges it to the node's budget for
- * replies. This is one middleware, because each costs about a twentieth of a small call.
+ * Checks a request's origin, its credential and its ticket's share, and charges it to the node's
+ * budgets. This is one middleware, because each costs about a twentieth of a small call.
  *
- * Listings wait here for room in the budget, and the routes of keys and of a service wait where they make
+ * Listings wait here for capacity in the budget for replies, and the routes of keys and of a service wait where they make
  * their responses. Probes, monitoring and admin calls never wait.
  */
 export function admitRequests(
   service: NodeService,
   logger: Logger,
-  { maxValueBytes, adminToken, allowedOrigins = [] }: AdmissionLimits,
+  { maxValueBytes, maxClientBytes, adminToken, allowedOrigins = [] }: AdmissionLimits,
   access: Access,
   shares: Shares,
 ): MiddlewareHandler<HttpEnv> {
   const authenticate = checkAccess(service, access, adminToken);
   const awaitShare = enforceShare(service, shares, maxValueBytes);
-  const budget = replyBudgetOf(service, logger);
+  const requests = requestBudgetOf(service, { maxValueBytes, maxClientBytes }, logger);
+  const replies = replyBudgetOf(service, logger);
   const connections = new WeakMap<Socket, HttpConnection>();
-  const open = (socket: Socket): HttpConnection => new HttpConnection(socket, budget);
+  const open = (socket: Socket): HttpConnection => new HttpConnection(socket, requests, replies);
   return async (context, next) => {
     const { path } = context.req;
     const preflight =

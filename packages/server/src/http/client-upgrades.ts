@@ -4,6 +4,7 @@ import type { Logger } from '@smalti/core';
 import type { Access, NodeService } from '@smalti/node/internal';
 import type { ClientEndpoint } from '../client/client-endpoint.ts';
 import { HttpError } from '../http-requests/http-error.ts';
+import { type RequestBudget, type RequestLimits, requestBudgetOf } from '../shares/request-budget.ts';
 import type { Shares } from '../shares/shares.ts';
 import { foreignHostError } from './check-access.ts';
 import { rawErrorResponse } from './raw-response.ts';
@@ -37,6 +38,7 @@ export class ClientUpgrades {
   readonly #logger: Logger;
   readonly #access: Access;
   readonly #shares: Shares;
+  readonly #requestBudget: RequestBudget;
   readonly #maxCommandBytes: number;
   readonly #allowedOrigins: ReadonlySet<string>;
   #endpoint: ClientEndpoint | null = null;
@@ -47,12 +49,13 @@ export class ClientUpgrades {
     logger: Logger,
     access: Access,
     shares: Shares,
-    limits: { readonly maxValueBytes: number; readonly allowedOrigins?: readonly string[] },
+    limits: RequestLimits & { readonly allowedOrigins?: readonly string[] },
   ) {
     this.#service = service;
     this.#logger = logger;
     this.#access = access;
     this.#shares = shares;
+    this.#requestBudget = requestBudgetOf(service, limits, logger);
     this.#maxCommandBytes = limits.maxValueBytes;
     this.#allowedOrigins = new Set(limits.allowedOrigins);
   }
@@ -108,6 +111,7 @@ export class ClientUpgrades {
       group,
       this.#access,
       this.#shares,
+      this.#requestBudget,
       this.#maxCommandBytes,
       this.#logger,
     );

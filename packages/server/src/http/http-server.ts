@@ -29,6 +29,8 @@ import { serializeRequests } from './request-queue.ts';
 export interface HttpLimits {
   /** The maximum size of a value, in bytes. A larger one gets 413. */
   readonly maxValueBytes: number;
+  /** The node's budget for requests. Default: an eighth of the heap limit. */
+  readonly maxClientBytes?: number | undefined;
   /** The maximum number of connections. Further ones get 503 and are closed. */
   readonly maxConnections: number;
   /** The token for the admin API, or null to disable it. */

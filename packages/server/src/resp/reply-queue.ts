@@ -71,11 +71,11 @@ export class ReplyQueue {
   }
 
   /**
-   * The memory of unanswered requests and of queued push messages. Queued replies are not counted, because
+   * The memory of unanswered requests. Queued replies are not counted, because
    * they mostly share their values with the state.
    */
-  get held(): number {
-    return this.#heldBytes + this.#pushedBytes + (this.nextStream?.memory ?? 0);
+  get requestBytes(): number {
+    return this.#heldBytes;
   }
 
   /** The memory of the push messages that wait to be sent. */

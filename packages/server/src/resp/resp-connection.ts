@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import { clearTimeout, performance, setTimeout, type Timeout } from '@smalti/platform-node/internal';
-import type { ClientMemory, MemoryHolder } from '../shares/client-memory.ts';
 import { FREE_BYTES, type ReplyAccount, type ReplyBudget, type ReplyHolder } from '../shares/reply-budget.ts';
+import type { RequestAccount, RequestBudget, RequestHolder } from '../shares/request-budget.ts';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import { changesProtocol } from './commands/connection.ts';
 import type { ClientLink } from './context/client-link.ts';
@@ -26,7 +26,7 @@ const CLOSE_TIMEOUT_MS = 5_000;
 export const MAX_STALL_MS = 60_000;
 /**
  * A client whose replies have filled the socket for this long may be writing its whole pipeline first, as
- * redis-py does. Its requests are then buffered, within the limit of `ClientMemory`, because otherwise both
+ * redis-py does. Its requests are then buffered, up to `maxClientBytes`, because otherwise both
  * sides would wait for ever.
  */
 const READ_AHEAD_AFTER_MS = 1_000;
@@ -37,7 +37,7 @@ export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
  * One client connection. Requests start as they are read, and are answered in order. Reading pauses while too
  * many are in flight or the socket's write buffer is full, except for {@link READ_AHEAD_AFTER_MS}.
  */
-export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder, ReplyHolder, ClientLink {
+export class RespConnection implements Flushable, ReplyQueueOwner, RequestHolder, ReplyHolder, ClientLink {
   readonly state: ConnectionState;
   readonly subject = null;
   /** The snapshots of streamed replies have their own limits. */
@@ -50,12 +50,10 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   readonly #socket: Socket;
   readonly #limits: RespLimits;
   readonly #flusher: TurnFlusher;
-  readonly #clientMemory: ClientMemory;
+  readonly #requestAccount: RequestAccount;
   readonly #account: ReplyAccount;
   readonly #logger: Logger;
   #stallTimer: Timeout | undefined;
-  /** The memory use last reported to `ClientMemory`. */
-  #reportedBytes = 0;
   readonly #parser: RespParser;
   readonly #replies = new ReplyQueue(this);
   /** Null until a pop is answered after the client has ended its input. */
@@ -91,13 +89,13 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     createState: (link: ClientLink) => ConnectionState,
     limits: RespLimits,
     flusher: TurnFlusher,
-    memory: ClientMemory,
-    budget: ReplyBudget,
+    requests: RequestBudget,
+    replies: ReplyBudget,
     logger: Logger,
   ) {
     this.#logger = logger;
-    this.#clientMemory = memory;
-    this.#account = budget.open(this);
+    this.#requestAccount = requests.open(this);
+    this.#account = replies.open(this);
     this.state = createState(this);
     this.#socket = socket;
     this.#limits = limits;
@@ -111,6 +109,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.receivedAt = performance.now();
       // Such a client reads nothing until it has sent its whole pipeline.
       if (this.#readsAhead) this.#account.recordProgress();
+      this.#requestAccount.received(chunk.length);
       this.state.batcher.onData();
       this.#parser.push(chunk, this.#readsAhead);
       this.#runRequests();
@@ -119,6 +118,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#isSocketFull = false;
       this.#clearTimers();
       this.#account.update(0);
+      this.#requestAccount.recordProgress();
       this.flush();
     });
     // The client has half-closed the connection, and still gets its outstanding replies.
@@ -133,7 +133,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#replies.stop('gone');
       this.#replies.close();
       this.#clearTimers();
-      this.#reportMemory(0);
+      this.#requestAccount.close();
       this.#account.close();
     });
   }
@@ -159,11 +159,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   get held(): number {
-    if (this.#socket.destroyed) return 0;
-    const { transaction, subscriptions } = this.state;
-    const ofState = transaction.held + (subscriptions?.held ?? 0);
-    const unbudgetedBytes = this.#isSocketFull ? 0 : this.#socket.writableLength;
-    return this.#parser.held + this.#replies.held + ofState + unbudgetedBytes;
+    return this.#requestAccount.held + this.#account.queued;
   }
 
   /**
@@ -224,7 +220,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     if (this.#isClosing || this.#socket.destroyed) return;
     this.#replies.push(message, this.#protocolSwitch !== null);
     if (this.#replies.pushedBytes <= MAX_PUSHED_BYTES) {
-      this.#reportMemory(this.held);
+      this.#chargeQueued();
       return;
     }
     this.#logger.warn('closed a Redis connection: the client does not keep up with its messages', {
@@ -241,7 +237,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   destroy(): void {
     this.#socket.destroy();
-    this.#reportMemory(0);
+    this.#requestAccount.close();
     this.#account.close();
   }
 
@@ -396,10 +392,15 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#isReading = false;
       batcher.end(this.#parser.isBetweenRequests && this.#replies.unanswered === batcher.size);
     }
-    if ((this.#isStalled() || this.#isInputFull()) && !this.#isClosing && !this.#readsAhead)
-      this.#socket.pause();
+    this.#chargeRequests();
+    this.#chargeQueued();
+    this.pauseChanged();
+  }
+
+  pauseChanged(): void {
+    const isBusy = (this.#isStalled() || this.#isInputFull()) && !this.#readsAhead;
+    if ((isBusy || this.#requestAccount.isPaused) && !this.#isClosing) this.#socket.pause();
     else if (this.#socket.isPaused()) this.#socket.resume();
-    this.#reportMemory(this.held);
   }
 
   #startCall(call: ClientCall, hasAwaitedGroup: boolean): void {
@@ -408,11 +409,28 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     else if (reply !== null) call.reply(reply);
   }
 
-  #reportMemory(held: number): void {
-    const by = held - this.#reportedBytes;
-    if (by === 0) return;
-    this.#reportedBytes = held;
-    this.#clientMemory.changed(by);
+  #chargeRequests(): void {
+    const { transaction, batcher, server } = this.state;
+    const inputBytes = this.#parser.held + transaction.held;
+    const held = inputBytes + this.#replies.requestBytes;
+    if (held > server.maxClientBytes && !this.#socket.destroyed) {
+      this.#logger.warn('closed a Redis connection: its requests exceed maxClientBytes', {
+        client: this.client,
+        limit: server.maxClientBytes,
+      });
+      this.destroy();
+    }
+    const isBlocked = this.#isSocketFull || this.#replies.isBlocked;
+    // Input that the node does not parse yet is not waiting for the client.
+    const arriving = !isBlocked && (this.#isStalled() || batcher.isShared) ? 0 : inputBytes;
+    this.#requestAccount.update(arriving, held - arriving, isBlocked);
+  }
+
+  #chargeQueued(): void {
+    const bufferedBytes = this.#isSocketFull ? 0 : this.#socket.writableLength;
+    const { pushedBytes, nextStream } = this.#replies;
+    const subscribedBytes = this.state.subscriptions?.held ?? 0;
+    this.#account.setQueued(pushedBytes + (nextStream?.memory ?? 0) + subscribedBytes + bufferedBytes);
   }
 
   #nextCall(): ClientCall | null {
@@ -420,6 +438,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     const words = this.#parser.next();
     if (words === null) return null;
     this.commands++;
+    if (this.state.transaction.held === 0) this.#requestAccount.completed();
     this.state.activeAt = performance.now();
     return this.#replies.add(words);
   }

@@ -13,9 +13,8 @@ import {
 } from '@smalti/node/internal';
 import { clearTimeout, performance, setTimeout, type Timeout } from '@smalti/platform-node/internal';
 import { largeCommandBytes } from '@smalti/raft';
-import { ClientMemory, Evictor } from '../shares/client-memory.ts';
-import { processClock } from '../shares/process-clock.ts';
 import { type ReplyBudget, replyBudgetOf } from '../shares/reply-budget.ts';
+import { type RequestBudget, requestBudgetOf } from '../shares/request-budget.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { refuseConnection } from '../sockets/refuse-connection.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
@@ -50,9 +49,6 @@ const TLS_REQUIRED_REPLY = failure(
   'ERR this port accepts only TLS connections: use a rediss:// URL, or redis-cli --tls',
 );
 
-const MEMORY_WARNING =
-  'closing client connections: their pending requests, transactions and unread messages together exceed maxClientBytes';
-
 const TRAFFIC_COUNTERS = ['commands', 'bytesRead', 'bytesWritten'] as const;
 
 /** The Redis server of a node, for RESP2 and RESP3. */
@@ -80,7 +76,7 @@ export class RespServer implements ServerState {
   readonly #tlsAcceptor: TlsAcceptor | null;
   readonly #flusher = new TurnFlusher();
   readonly #connections = new Set<RespConnection>();
-  readonly #clientMemory: ClientMemory;
+  readonly #requestBudget: RequestBudget;
   readonly #replyBudget: ReplyBudget;
   #closePromise: Promise<void> | null = null;
   #totalConnections = 0;
@@ -113,8 +109,8 @@ export class RespServer implements ServerState {
     this.waitQueues = new WaitQueues(service, this.broker.remoteWaiters);
     this.writeBatcher = new WriteBatcher(service, this.#limits);
     this.#descriptorReserve = new DescriptorReserve(logger);
-    const evictor = new Evictor(MEMORY_WARNING, logger, processClock);
-    this.#clientMemory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, evictor);
+    const { maxClientBytes, maxBulkBytes: maxValueBytes } = this.#limits;
+    this.#requestBudget = requestBudgetOf(service, { maxClientBytes, maxValueBytes }, logger);
     this.#replyBudget = replyBudgetOf(service, logger);
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
     const serve = (socket: Socket): void => this.serve(socket);
@@ -144,7 +140,7 @@ export class RespServer implements ServerState {
   }
 
   get maxClientBytes(): number {
-    return this.#limits.maxClientBytes;
+    return this.#requestBudget.bytes;
   }
 
   get maxTransactionBytes(): number {
@@ -280,7 +276,7 @@ export class RespServer implements ServerState {
       (link) => new ConnectionState(++this.#lastId, socket, link, this.#service, this),
       this.#limits,
       this.#flusher,
-      this.#clientMemory,
+      this.#requestBudget,
       this.#replyBudget,
       this.#logger,
     );

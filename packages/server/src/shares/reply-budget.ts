@@ -4,7 +4,7 @@
 import type { Clock, Logger, Timer } from '@smalti/core';
 import { MAX_ANSWER_BYTES } from '@smalti/keyspace/internal';
 import { type NodeService, processHeap } from '@smalti/node/internal';
-import { Evictor, type MemoryHolder, totalHeld } from './client-memory.ts';
+import { Evictor, type MemoryHolder, totalHeld } from './evictor.ts';
 import { processClock } from './process-clock.ts';
 
 /**
@@ -38,7 +38,7 @@ export const STALL_CHECK_MS = 250;
 export const STALL_CHECKS = 12;
 
 const WARNING =
-  'closing client connections: they do not read their replies, or send their requests, fast enough for the memory of this node';
+  'closing client connections: they do not read their replies or messages fast enough for the memory of this node';
 
 /** The connection that owns an account. */
 export interface ReplyHolder extends Omit<MemoryHolder, 'held'> {
@@ -52,8 +52,6 @@ export interface ReplyBudgetDeps {
   readonly gateway: { readonly isShortOfMemory: boolean };
   /** The budget. Default: a sixteenth of the heap limit. */
   readonly bytes?: number;
-  /** The limit of one connection while the budget is not used up. Default: {@link MAX_UNSENT_BYTES}. */
-  readonly maxUnsentBytes?: number;
 }
 
 /** One connection's part of a {@link ReplyBudget}. */
@@ -62,6 +60,11 @@ export class ReplyAccount implements MemoryHolder {
   unsent = 0;
   /** The bytes that wait for the node, such as the first results of an update of stores. */
   reserved = 0;
+  /**
+   * The bytes that have yet to become replies, such as the messages of topics. They delay no reply, because
+   * only replies can drain them.
+   */
+  queued = 0;
   /** The subject to which these bytes are charged. */
   subject: string | null = null;
   /** The number of checks since the client last made progress. */
@@ -83,7 +86,7 @@ export class ReplyAccount implements MemoryHolder {
   }
 
   get held(): number {
-    return this.unsent + this.reserved;
+    return this.unsent + this.reserved + this.queued;
   }
 
   /**
@@ -109,12 +112,17 @@ export class ReplyAccount implements MemoryHolder {
       this.#budget.update(this, unsent, reserved);
   }
 
+  /** Records {@link queued}. This may close any connection. */
+  setQueued(bytes: number): void {
+    if (!this.isClosed && bytes !== this.queued) this.#budget.setQueued(this, bytes);
+  }
+
   /** Must be called for each reply or piece that was encoded or copied. */
   countProduced(bytes: number): void {
     if (bytes >= FREE_BYTES) this.#budget.countProduced(this, bytes);
   }
 
-  /** Must be called when the client has taken a part of its replies, or sent a part of its request body. */
+  /** Must be called when the client has taken a part of its replies. */
   recordProgress(): void {
     this.idleChecks = 0;
   }
@@ -161,6 +169,7 @@ export class ReplyBudget {
   readonly #reserving = new Set<ReplyAccount>();
   readonly #bytesBySubject = new Map<string, number>();
   #usedBytes = 0;
+  #queuedBytes = 0;
   #checkTimer: Timer | null = null;
   /** The bytes of large replies since {@link #startTurn}. */
   #turnBytes = 0;
@@ -189,8 +198,7 @@ export class ReplyBudget {
   }
 
   #hasRoomFor(account: ReplyAccount): boolean {
-    if (this.#usedBytes < this.#bytes)
-      return account.unsent < (this.#deps.maxUnsentBytes ?? MAX_UNSENT_BYTES);
+    if (this.#usedBytes < this.#bytes) return account.unsent < MAX_UNSENT_BYTES;
     if (account.unsent >= FREE_BYTES) return false;
     if (account === this.#firstReserving) return true;
     const { subject } = account.holder;
@@ -209,11 +217,11 @@ export class ReplyBudget {
 
   update(account: ReplyAccount, unsent: number, reserved: number): void {
     const hasFreed = unsent < account.unsent || reserved < account.reserved;
-    this.#charge(account.subject, -account.held);
+    this.#charge(account.subject, -account.unsent - account.reserved);
     account.subject = account.holder.subject;
     account.unsent = unsent;
     account.reserved = reserved;
-    this.#charge(account.subject, account.held);
+    this.#charge(account.subject, unsent + reserved);
     if (unsent < FREE_BYTES) account.idleChecks = 0;
     else if (account.holder.keepsOldData) this.#scheduleCheck();
     if (reserved > 0) this.#reserving.add(account);
@@ -226,6 +234,18 @@ export class ReplyBudget {
     if (this.#queue.size > 0) this.#scheduleTurn();
   }
 
+  setQueued(account: ReplyAccount, bytes: number): void {
+    this.#queuedBytes += bytes - account.queued;
+    account.queued = bytes;
+    // One large reply must not close all subscribers.
+    const limit = CEILING * this.#bytes - Math.min(this.#usedBytes, HARD_LIMIT * this.#bytes);
+    while (this.#queuedBytes > limit)
+      this.#evictor.closeLargest(
+        this.#accounts.values().filter(({ queued }) => queued > 0),
+        limit,
+      );
+  }
+
   countProduced(account: ReplyAccount, bytes: number): void {
     account.isWoken = false;
     this.#turnBytes += bytes;
@@ -235,6 +255,8 @@ export class ReplyBudget {
   remove(account: ReplyAccount): void {
     this.#accounts.delete(account);
     this.#queue.delete(account);
+    this.#queuedBytes -= account.queued;
+    account.queued = 0;
     this.update(account, 0, 0);
   }
 

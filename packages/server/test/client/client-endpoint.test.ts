@@ -9,26 +9,32 @@ import {
   PROTOCOL_VERSION,
 } from '@smalti/client/internal';
 import { silentLogger } from '@smalti/core';
-import { processHeap } from '@smalti/node/internal';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { ClientEndpoint } from '../../src/client/client-endpoint.ts';
 import { processClock } from '../../src/shares/process-clock.ts';
+import { RequestBudget } from '../../src/shares/request-budget.ts';
 import { Shares } from '../../src/shares/shares.ts';
-import { member, PASSWORD, testEndpoint, ticketFor, useMember } from './test-endpoint.ts';
+import { member, PASSWORD, testEndpoint, useMember } from './test-endpoint.ts';
 
 useMember();
 afterEach(() => vi.restoreAllMocks());
 
 const KIB = 1024;
 
-async function serve(maxCommandBytes = 1024 * KIB) {
+async function serve(maxCommandBytes = 1024 * KIB, maxClientBytes?: number) {
+  const budget = new RequestBudget(
+    { maxClientBytes, maxValueBytes: maxCommandBytes },
+    processClock,
+    silentLogger,
+  );
   const { access, group } = testEndpoint();
   const endpoint = new ClientEndpoint(
     member,
     group,
     access,
     new Shares(processClock),
+    budget,
     maxCommandBytes,
     silentLogger,
   );
@@ -65,12 +71,8 @@ async function serve(maxCommandBytes = 1024 * KIB) {
       },
     };
   }
-  return { endpoint, connect };
+  return { endpoint, budget, connect };
 }
-
-const ticketOf = (subject: string) => ({
-  ticket: ticketFor({ read: ['*'] }, { subject, expiresAt: Date.now() + 3_600_000 }),
-});
 
 it('admits a client by closing a socket that has shown no credential for a second', async () => {
   const now = vi.spyOn(processClock, 'now').mockReturnValue(0);
@@ -82,23 +84,17 @@ it('admits a client by closing a socket that has shown no credential for a secon
   expect(clients.map(({ served }) => served.destroyed)).toEqual([false, true]);
 });
 
-it.each([
-  ['the largest connection of the largest subject', [120, 90, 100, 95], [false, false, true, false]],
-  ['a client with the password if the holders have little', [350, 10, 20, 25], [true, false, false, false]],
-])('drops %s when the buffers are full', async (_, sizes, dropped) => {
-  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(400 * KIB);
-  const { connect } = await serve();
-  const clients = [];
-  for (const credential of [{ password: PASSWORD }, ticketOf('ada'), ticketOf('ada'), ticketOf('bob')])
-    clients.push(await connect(credential));
-  for (const [at, client] of clients.entries()) await client.hold(((sizes[at] as number) * KIB) / 8);
-  expect(clients.map(({ served }) => served.destroyed)).toEqual(dropped);
+it('charges an unfinished frame for the bytes that have arrived, until its socket closes', async () => {
+  const { budget, connect } = await serve();
+  const client = await connect({ password: PASSWORD });
+  await client.hold(100 * KIB);
+  expect(budget.usedBytes).toBeCloseTo(100 * KIB, -2);
+  client.socket.terminate();
+  await vi.waitUntil(() => budget.usedBytes === 0, { interval: 1 });
 });
 
 it('pauses a large frame until another has arrived, and keeps both clients', async () => {
-  // One frame uses up the hard limit.
-  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(6_000 * KIB);
-  const { connect } = await serve();
+  const { connect } = await serve(1024 * KIB, 400 * KIB);
   const [first, second] = [await connect({ password: PASSWORD }), await connect({ password: PASSWORD })];
   const frame = encodeClientFrame([
     { id: 2, read: { query: encodePlain({ op: 'get', key: 'k'.repeat(900 * KIB) }) } },

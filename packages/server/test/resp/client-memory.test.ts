@@ -1,41 +1,8 @@
-import { type Logger, silentLogger } from '@smalti/core';
+import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
-import { ClientMemory, Evictor } from '../../src/shares/client-memory.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
-
-describe('the total memory of clients', () => {
-  it('is bounded: the largest clients are disconnected until it fits', () => {
-    const warned: unknown[] = [];
-    const logger: Logger = { ...silentLogger, warn: (_, fields) => warned.push(fields) };
-    let now = 0;
-    const ended: string[] = [];
-    const holders = [30, 50, 40].map((held, i) => {
-      const holder = { client: `c${i}`, subject: null, held, destroy: () => {} };
-      holder.destroy = () => {
-        ended.push(holder.client);
-        const { held: before } = holder;
-        holder.held = 0;
-        memory.changed(-before);
-      };
-      return holder;
-    });
-    const memory = new ClientMemory(100, holders, new Evictor('full', logger, { now: () => now }));
-    for (const { held } of holders) memory.changed(held);
-    expect(ended).toEqual(['c1']);
-    Object.assign(holders[0] as object, { held: 70 });
-    memory.changed(40);
-    now = 60_000;
-    Object.assign(holders[2] as object, { held: 500 });
-    memory.changed(460);
-    expect(ended).toEqual(['c1', 'c0', 'c2']);
-    expect(warned).toEqual([
-      { limit: 100, client: 'c1', held: 50, ended: 1 },
-      { limit: 100, client: 'c2', held: 500, ended: 3 },
-    ]);
-  });
-});
 
 describe('a server with little memory for its clients', () => {
   let server: RespServer;
@@ -52,14 +19,17 @@ describe('a server with little memory for its clients', () => {
     await server.close(10);
   });
 
-  const value = 'v'.repeat(60_000);
+  const value = 'v'.repeat(120_000);
   it.each([
-    ['a transaction that is never executed', `MULTI\r\n${request('SET', 'a', value)}`],
+    [
+      'a transaction with an incomplete request',
+      `MULTI\r\n${request('SET', 'a', value.slice(60_000)).repeat(2).slice(0, -2)}`,
+    ],
     ['an incomplete request', request('SET', 'a', value).slice(0, -2)],
-    ['an incomplete request with many arguments', `*3000\r\n${'$1\r\na\r\n'.repeat(2_500)}`],
-  ])('disconnects the client that holds the most, even through %s', async (_, text) => {
+    ['an incomplete request with many arguments', `*5000\r\n${'$1\r\na\r\n'.repeat(4_500)}`],
+  ])('disconnects a client that exceeds it alone, even through %s', async (_, text) => {
     const [quiet, loud] = clients as [RawClient, RawClient];
-    quiet.send(`MULTI\r\n${request('SET', 'b', 'v'.repeat(45_000))}`);
+    quiet.send(`MULTI\r\n${request('SET', 'b', 'v'.repeat(25_000))}`);
     await new Promise((resolve) => quiet.socket.once('data', resolve));
     loud.send(text);
     await new Promise((resolve) => loud.socket.once('close', resolve));

@@ -359,7 +359,7 @@ describe('RespServer', () => {
 
   it('closes a client that never reads once its requests exceed maxClientBytes', async () => {
     const logger = { ...silentLogger, warn: (...output: unknown[]) => void warnings.push(output) };
-    const small = new RespServer(service, logger, { maxClientBytes: 5_000_000 });
+    const small = new RespServer(fakeService(new FakeGroup()), logger, { maxClientBytes: 5_000_000 });
     const { socket } = new RawClient(await small.listen('127.0.0.1:0'));
     socket.pause().write(request('ECHO', 'v'.repeat(100_000)).repeat(400));
     await new Promise((resolve) => socket.once('close', resolve));

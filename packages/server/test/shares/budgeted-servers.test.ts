@@ -3,11 +3,12 @@ import { getRequestListener } from '@hono/node-server';
 import { silentLogger } from '@smalti/core';
 import { processHeap } from '@smalti/node/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { HttpServer } from '../../src/http/http-server.ts';
+import { DEFAULT_HTTP_LIMITS, HttpServer } from '../../src/http/http-server.ts';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { ReplyAccount, replyBudgetOf } from '../../src/shares/reply-budget.ts';
+import { requestBudgetOf, STEP_BYTES } from '../../src/shares/request-budget.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
-import { RawClient } from '../support/raw-client.ts';
+import { RawClient, request } from '../support/raw-client.ts';
 
 const adminToken = 't'.repeat(32);
 const [MEDIUM, LARGE] = ['m'.repeat(100_000), 'l'.repeat(1_000_000)];
@@ -35,7 +36,8 @@ async function serveAtHardLimit() {
   const untilRefused = () =>
     vi.waitUntil(() => admit.mock.results.some(({ value }) => value === false), WAIT);
   const untilUnused = () => vi.waitUntil(() => budget.usedBytes === 0, WAIT);
-  return { call, httpPort, respPort, untilRefused, untilUnused, release: () => other.close() };
+  const requests = requestBudgetOf(service, DEFAULT_HTTP_LIMITS, silentLogger);
+  return { requests, call, httpPort, respPort, untilRefused, untilUnused, release: () => other.close() };
 }
 
 it('probes, the status, admin calls and small calls of keys pass at the hard limit', async () => {
@@ -54,21 +56,13 @@ it('probes, the status, admin calls and small calls of keys pass at the hard lim
 });
 
 it.each([
-  ['a value', '/kv/medium', {}, MEDIUM],
-  ['a value in pieces', '/kv/large', {}, LARGE],
-  ['a listing', '/locks', {}, expect.stringContaining('"node"')],
-  ['a body that arrives at once', '/kv/new', { method: 'PUT', body: MEDIUM.slice(80_000) }, ''],
-  ['a body', '/kv/new', { method: 'PUT', body: LARGE }, ''],
-  [
-    'a chunked body',
-    '/kv/new',
-    { method: 'PUT', body: new Blob([LARGE]).stream(), duplex: 'half' as const },
-    '',
-  ],
-])('%s waits for room over HTTP, and gives it back', async (_, path, init, text) => {
+  ['a value', '/kv/medium', MEDIUM],
+  ['a value in pieces', '/kv/large', LARGE],
+  ['a listing', '/locks', expect.stringContaining('"node"')],
+])('%s waits for room over HTTP, and gives it back', async (_, path, text) => {
   const { call, release, untilRefused, untilUnused } = await serveAtHardLimit();
   const answered = vi.fn((response: Response) => response.text());
-  const answer = call(path, init).then(answered);
+  const answer = call(path).then(answered);
   await untilRefused();
   await call('/healthz');
   expect(answered).not.toHaveBeenCalled();
@@ -91,19 +85,41 @@ it.each([
   await untilUnused();
 });
 
-it('a chunked body that has arrived before its turn waits for room, and gives it back', async () => {
-  const { httpPort, release, untilRefused, untilUnused } = await serveAtHardLimit();
-  const client = new RawClient(httpPort);
-  const head = (line: string) => `${line} HTTP/1.1\r\nhost: localhost\r\n`;
-  const body = `transfer-encoding: chunked\r\n\r\n5000\r\n${'c'.repeat(0x5000)}\r\n0\r\n\r\n`;
-  client.send(`${head('GET /kv/small')}\r\n${head('PUT /kv/new')}${body}`);
-  await untilRefused();
-  release();
-  await untilUnused();
-  client.send(`${head('GET /kv/new')}connection: close\r\n\r\n`);
-  expect((await client.rest()).match(/HTTP\/1\.1 \d+/g)).toEqual(
-    [200, 204, 200].map((status) => `HTTP/1.1 ${status}`),
-  );
+const chunk = `${LARGE.length.toString(16)}\r\n${LARGE}\r\n0\r\n\r\n`;
+const put = (header: string) =>
+  `PUT /kv/new HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n${header}\r\n\r\n`;
+const UPLOADS = [
+  ['an HTTP body', 'httpPort', put(`content-length: ${LARGE.length}`) + LARGE, 'HTTP/1.1 204'],
+  ['a chunked HTTP body', 'httpPort', put('transfer-encoding: chunked') + chunk, 'HTTP/1.1 204'],
+  ['a Redis request', 'respPort', `${request('SET', 'new', LARGE)}QUIT\r\n`, '+OK\r\n+OK'],
+] as const;
+
+it.each(UPLOADS)(
+  '%s is charged as it arrives, and needs no capacity of replies',
+  async (_, port, text, answer) => {
+    const node = await serveAtHardLimit();
+    const client = new RawClient(node[port]);
+    client.send(text.slice(0, 300_000));
+    await vi.waitUntil(() => node.requests.usedBytes > 299_000, WAIT);
+    expect(node.requests.usedBytes).toBeLessThan(301_000);
+    client.send(text.slice(300_000));
+    expect(await client.rest()).toContain(answer);
+    await vi.waitUntil(() => node.requests.usedBytes === 0, WAIT);
+  },
+);
+
+it.each(UPLOADS)('%s is paused while other requests use up the budget', async (_, port, text, answer) => {
+  const node = await serveAtHardLimit();
+  const other = node.requests.open({ client: '', subject: null, pauseChanged() {}, destroy() {} });
+  const otherBytes = 1.5 * node.requests.bytes;
+  other.update(0, otherBytes);
+  const client = new RawClient(node[port]);
+  client.send(text);
+  await vi.waitUntil(() => node.requests.usedBytes >= otherBytes + STEP_BYTES, WAIT);
+  expect((await node.call('/kv/small', { method: 'PUT', body: 't' })).status).toBe(204);
+  expect(node.requests.usedBytes - otherBytes).toBeLessThan(200_000);
+  other.close();
+  expect(await client.rest()).toContain(answer);
 });
 
 it('HEAD is answered once in a host that has replaced the global Response', async () => {

@@ -1,12 +1,10 @@
 import { silentLogger } from '@smalti/core';
 import { MAX_ANSWER_BYTES } from '@smalti/keyspace/internal';
 import { describe, expect, it, vi } from 'vitest';
-import { FREE_FRAME_BYTES, FrameIntake } from '../../src/client/frame-intake.ts';
 import {
   FREE_BYTES,
   MAX_TURN_BYTES,
   MAX_UNSENT_BYTES,
-  type ReplyAccount,
   ReplyBudget,
   STALL_CHECK_MS,
   STALL_CHECKS,
@@ -16,7 +14,7 @@ const MIB = 1024 * 1024;
 const BUDGET = 16 * MIB;
 const UNKNOWN = Number.POSITIVE_INFINITY;
 
-function createBudget(maxUnsentBytes = MAX_UNSENT_BYTES) {
+function createBudget() {
   const timers = new Map<() => void, number>();
   const setTimer = (delayMs: number, fire: () => void) => {
     timers.set(fire, delayMs);
@@ -32,7 +30,6 @@ function createBudget(maxUnsentBytes = MAX_UNSENT_BYTES) {
     logger,
     gateway,
     bytes: BUDGET,
-    maxUnsentBytes,
   });
   const closed: string[] = [];
   const served: string[] = [];
@@ -63,15 +60,6 @@ function createBudget(maxUnsentBytes = MAX_UNSENT_BYTES) {
   }
   return { budget, open, closed, served, logger, gateway, timers, nextTurn, check };
 }
-
-const createIntake = (account: ReplyAccount) =>
-  new FrameIntake({
-    account,
-    clock: { setTimer: () => ({ cancel() {} }) },
-    maxFrameBytes: 4 * MIB,
-    pauseChanged() {},
-    sendFrame() {},
-  });
 
 describe('a connection may produce a large reply', () => {
   it.each([
@@ -213,39 +201,13 @@ it('the largest result closes nothing if it is admitted just below the hard limi
   expect([served, closed]).toEqual([['reader'], []]);
 });
 
-it('small calls that wait for the node count in the budget for frames', () => {
-  const { budget, open } = createBudget(Number.POSITIVE_INFINITY);
-  createIntake(open('writer')).update({ waitingBytes: 100, startedBytes: 0, hasUnsentReplies: false });
-  expect(budget.usedBytes).toBe(100);
-});
-
-describe('while a large frame waits for room', () => {
-  function pauseBehindWriters(hasUnsentReplies: boolean) {
-    const harness = createBudget(Number.POSITIVE_INFINITY);
-    const openIntake = (client: string, waitingBytes: number) => {
-      const intake = createIntake(harness.open(client));
-      intake.update({ waitingBytes, startedBytes: 0, hasUnsentReplies });
-      return intake;
-    };
-    const writer = openIntake('writer', 2 * BUDGET);
-    const paused = openIntake('paused', MIB);
-    paused.received(FREE_FRAME_BYTES + 1);
-    expect(paused.isPaused).toBe(true);
-    return { ...harness, writer, paused };
-  }
-
-  it('calls that wait for the node close no connection, and the frame goes on when they have settled', () => {
-    const { writer, paused, closed, check, nextTurn } = pauseBehindWriters(false);
-    check(2 * STALL_CHECKS);
-    writer.update({ waitingBytes: 0, startedBytes: 0, hasUnsentReplies: false });
-    nextTurn();
-    expect([closed, paused.isPaused]).toEqual([[], false]);
-  });
-
-  it('a connection is closed if its calls wait because it does not read', () => {
-    const { closed, check, open } = pauseBehindWriters(true);
-    open('other').reply(MIB);
-    check(STALL_CHECKS);
-    expect(closed).toEqual(['writer']);
-  });
+it('queued messages delay no reply, and the largest queue is closed when the replies leave them no capacity', () => {
+  const { open, closed } = createBudget();
+  const [slow, slower] = [open('slow'), open('slower')];
+  slow.setQueued(BUDGET);
+  slower.setQueued(2 * BUDGET);
+  expect([slow.allows(), closed]).toEqual([true, []]);
+  open('reader', 3 * BUDGET);
+  slow.setQueued(BUDGET + 1);
+  expect(closed).toEqual(['slower']);
 });

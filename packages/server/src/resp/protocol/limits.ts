@@ -10,8 +10,11 @@ export interface RespLimits extends RequestLimits {
    * The bytes of unanswered arguments and queued replies at which the server stops reading from a connection.
    */
   readonly maxOutstandingBytes: number;
-  /** The bytes that all connections may hold together. Above this, the largest connection is closed. */
-  readonly maxClientBytes: number;
+  /**
+   * The node's budget for requests. A connection that holds more by itself is closed. Default: an eighth of
+   * the heap limit.
+   */
+  readonly maxClientBytes?: number | undefined;
   /**
    * The maximum bytes of values in a list reply that is not streamed, such as that of `EXEC` or `LPOP`. A
    * larger reply is refused.
@@ -19,10 +22,7 @@ export interface RespLimits extends RequestLimits {
   readonly maxReplyBytes: number;
 }
 
-/**
- * The defaults. A node derives `maxBulkBytes` from `maxCommandBytes`, and `maxClientBytes` from its heap
- * limit.
- */
+/** The defaults. A node derives `maxBulkBytes` from `maxCommandBytes`. */
 export const DEFAULT_RESP_LIMITS: RespLimits = Object.freeze({
   maxBulkBytes: 4 * 1024 * 1024,
   maxArguments: 1_048_576,
@@ -31,5 +31,4 @@ export const DEFAULT_RESP_LIMITS: RespLimits = Object.freeze({
   maxOutstanding: 1_024,
   maxOutstandingBytes: 8 * 1024 * 1024,
   maxReplyBytes: 64 * 1024 * 1024,
-  maxClientBytes: 512 * 1024 * 1024,
 });

@@ -61,29 +61,3 @@ export class Evictor {
 export function totalHeld(holders: readonly MemoryHolder[]): number {
   return holders.reduce((sum, { held }) => sum + held, 0);
 }
-
-/**
- * Limits the memory that the connections of one server hold besides their replies: incomplete and unanswered
- * requests, transactions, and queued messages. Each connection has its own limits, but thousands of them
- * could still fill the heap. Over the limit, the largest connection is closed, as in Redis.
- */
-export class ClientMemory {
-  readonly #limit: number;
-  readonly #holders: Iterable<MemoryHolder>;
-  readonly #evictor: Evictor;
-  #totalBytes = 0;
-
-  /** @param limit in bytes. */
-  constructor(limit: number, holders: Iterable<MemoryHolder>, evictor: Evictor) {
-    this.#limit = limit;
-    this.#holders = holders;
-    this.#evictor = evictor;
-  }
-
-  /** Records that a connection's memory has changed by `by` bytes, and enforces the limit. */
-  changed(by: number): void {
-    this.#totalBytes += by;
-    if (by > 0)
-      while (this.#totalBytes > this.#limit && this.#evictor.closeLargest(this.#holders, this.#limit));
-  }
-}
