@@ -195,12 +195,6 @@ export class Calls {
     return this.#pending.size > 0 || this.#sent.size > 0;
   }
 
-  /** The age of the oldest call that the node has not answered; 0 if there is none. */
-  get longestWaitMs(): number {
-    for (const { calledAt } of this.#sent.values()) return this.#deps.clock.now() - calledAt;
-    return 0;
-  }
-
   /** True while a query of a custom state machine is in flight. */
   get hasCustomQuery(): boolean {
     for (const { spec } of this.#sent.values()) if (isCustomQuery(spec)) return true;

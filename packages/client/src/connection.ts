@@ -86,11 +86,6 @@ export class Connection {
     });
   }
 
-  /** See {@link Calls.longestWaitMs}. */
-  get longestWaitMs(): number {
-    return this.#calls.longestWaitMs;
-  }
-
   /**
    * Resolves when a node has accepted the client.
    * @throws SmaltiError `OFFLINE`, `ABORTED`, or the refusal of the nodes.

@@ -30,13 +30,17 @@ it('opens no second connection while the main one answers', async () => {
   expect([routes, nodes.sockets.length, held.lostSignal.aborted]).toEqual([[1, 1, 1], 1, false]);
 });
 
-it('moves the renewals to a second connection to the same node, and leaves the congested one alone', async () => {
+it('repeats the renewals on a second connection to the same node, and leaves the congested one alone', async () => {
   const { nodes, congested, routes, held } = await holdLock({ password: 'secret' });
   const urls: string[] = [];
   nodes.judge = (_, url) => void urls.push(url);
   congested.add(1);
   await advance(12_000);
-  expect([routes, [...nodes.openSockets], held.lostSignal.aborted]).toEqual([[1, 2, 2, 2], [1, 2], false]);
+  expect([routes, [...nodes.openSockets], held.lostSignal.aborted]).toEqual([
+    [1, 2, 1, 2, 1, 2],
+    [1, 2],
+    false,
+  ]);
   expect(urls).toEqual([nodes.connection.link.url]);
   expect(nodes.hellos[1]).toMatchObject({ password: 'secret', cluster: 'c' });
   expect(nodes.requests.filter(({ openSession }) => openSession != null)).toHaveLength(1);
@@ -68,7 +72,7 @@ it('renews a lock whose grant is still on its way', async () => {
   congested.add(1);
   const acquired = nodes.client.lock('import').acquire({ timeoutMs: 60_000 });
   await advance(8_000);
-  expect(routes).toEqual([1, 2, 2]);
+  expect(routes).toEqual([1, 2, 1, 2]);
   congested.clear();
   nodes.sockets[0]?.closed();
   await Promise.all([expect(acquired).resolves.toMatchObject({ token: 1 }), advance(500)]);
@@ -80,7 +84,7 @@ it('keeps renewing until a release behind the congestion is answered', async () 
   const released = vi.fn();
   void held.release().then(released);
   await advance(8_000);
-  expect([routes, released.mock.calls.length, nodes.warnings]).toEqual([[1, 2, 2], 0, []]);
+  expect([routes, released.mock.calls.length, nodes.warnings]).toEqual([[1, 2, 1, 2], 0, []]);
 });
 
 it.each(['refuses', 'fails the renewals of', 'falls silent on'])(
@@ -122,10 +126,8 @@ it('returns to the main connection when the congestion has ended, and closes the
   congested.add(1);
   await advance(4_000);
   congested.clear();
-  // The client resends the unanswered renewal.
-  nodes.sockets[0]?.closed();
   await advance(31_000);
-  expect([[...nodes.openSockets], held.lostSignal.aborted]).toEqual([[3], false]);
+  expect([[...nodes.openSockets], held.lostSignal.aborted]).toEqual([[1], false]);
 });
 
 it('closes the second connection with the client', async () => {

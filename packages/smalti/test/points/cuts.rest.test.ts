@@ -7,7 +7,7 @@ import { type Ending, Rig, SETTLE_MS } from './rig.ts';
 
 /** The frames of a handshake: the hello and the welcome. */
 const HANDSHAKE_FRAMES = 2;
-const MAX_RUN_MS = 5_000;
+const MAX_RUN_MS = 35_000;
 
 /** The frames at which connections end, by their numbers in the whole run. */
 type Cuts = Readonly<Record<number, Ending>>;
@@ -45,6 +45,8 @@ async function run(rig: Rig, scenario: Scenario, cuts: Cuts) {
       connections: () => connection.epoch + 1,
     });
     await rig.sleep(SETTLE_MS);
+    // A delayed lease renewal has opened a second connection, which closes when it is idle.
+    if (rig.connectionCount > 1) await rig.sleep(30_000);
     if (client.connection.state !== 'closed') rig.expectNothingKept(1);
     await client.close();
     await rig.sleep(SETTLE_MS / 2);

@@ -119,6 +119,10 @@ export class Rig {
     return { client: new SmaltiClient(connection), connection };
   }
 
+  get connectionCount(): number {
+    return this.#endpoints.values().reduce((sum, { shares }) => sum + shares.pool.used.connections, 0);
+  }
+
   /**
    * Checks that the nodes keep nothing for any caller, apart from what belongs to the connections that are
    * open.
