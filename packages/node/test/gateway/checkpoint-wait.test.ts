@@ -60,3 +60,25 @@ it.each([
 ])('a write that %s', (_, freeMiB, retainedMiB, isLimited, waits) => {
   expect(setUp(freeMiB * MIB, retainedMiB * MIB).gateway.awaitsCheckpoint(SET, isLimited)).toBe(waits);
 });
+
+it('a job ends with its progress, result or error at once, because its lease may be shorter than the checkpoint', async () => {
+  const { sim, sent, execute } = setUp(0, 30 * MIB);
+  const lease = { name: 'q', id: 'job', token: 1 };
+  const calls = [
+    execute({ op: 'progress', ...lease, value: '1' }),
+    execute({ op: 'finish', ...lease, result: '1' }),
+    execute({ op: 'failjob', ...lease, delay: 0, reason: 'why' }),
+  ];
+  await sim.runFor(100);
+  expect(sent).toEqual(['progress', 'finish', 'failjob']);
+  await Promise.all(calls);
+});
+
+it.each([
+  ['a small part of the limit', 60, 6],
+  ['what the checkpoint will free', 4, 3],
+])('a script that has waited may take no more than %s', (_, retainedMiB, allowanceMiB) => {
+  const script = { op: 'eval', mode: 'write', sha: 'a', source: null, keys: [], args: [] };
+  const { command } = setUp(0, retainedMiB * MIB).gateway.admit(script);
+  expect(command.limits.allowance).toBe(allowanceMiB * MIB);
+});

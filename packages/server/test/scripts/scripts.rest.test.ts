@@ -203,3 +203,21 @@ it('a script gets a rank with its score, which Redis 7.0 lacks', async () => {
   const replies = await send([['ZADD', 'z', '1', 'a', '2.5', 'b'], rankOf('b'), rankOf('none')]);
   expect(replies.slice(1)).toEqual(['*2\n:1\n"2.5"', '$-1']);
 });
+
+it('scripts extend a lock in time while a long checkpoint fills the memory', {
+  timeout: 40_000,
+}, async () => {
+  const client = new RawClient(port);
+  expect(await client.ask('SET lock mine PX 8000\r\n', '+OK\r\n')).toBe('+OK\r\n');
+  const { memory } = member.group;
+  const tightest = { voter: member.node.id, bytes: 0, limit: 2 ** 30, retained: 2 ** 28 };
+  using _tightest = vi.spyOn(memory, 'tightest', 'get').mockReturnValue(tightest);
+  using _full = vi.spyOn(memory, 'full', 'get').mockReturnValue([tightest.voter]);
+  const calls = [
+    evaluate("return redis.call('pexpire', 'lock', 8000)"),
+    evaluate("return redis.call('set', 'lock', 'mine', 'XX', 'PX', 8000)"),
+    ['QUIT'],
+  ];
+  client.send(calls.map((call) => request(...call)).join(''));
+  expect(readReplies(await client.rest())).toEqual([':1', '+OK', '+OK']);
+});

@@ -10,6 +10,12 @@ import type { ConnectionState } from '../context/connection-state.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { emptyResultOf, isEmptyResult, readsPending, restrictToKeys, wantsOf } from './pop-demand.ts';
 
+/**
+ * A script may extend a lock, so it waits for a checkpoint only this long. That slows down a series of
+ * scripts, and the gateway then admits each beyond the memory limit.
+ */
+const SCRIPT_WAIT_MS = 250;
+
 /** Sends a command to the group at once. Returns an error reply if the command is refused. */
 export type Send = (call: Call, command: KvCommand, render: Render) => string | null;
 
@@ -46,8 +52,9 @@ export function sendInTurn(request: Request): null {
       resume();
     }
   };
+  const waitMs = hasScript(command) ? SCRIPT_WAIT_MS : DEFAULT_CALL_TIMEOUT_MS;
   afterMessages(connection, command, () =>
-    connection.server.gateway.afterCheckpoint(command, false, DEFAULT_CALL_TIMEOUT_MS, proceed),
+    connection.server.gateway.afterCheckpoint(command, false, waitMs, proceed),
   );
   return null;
 }
@@ -58,6 +65,10 @@ export function sendInTurn(request: Request): null {
  */
 export function afterBarrier(connection: ConnectionState, done: (errorReply: string | null) => void): void {
   connection.handle?.ask(READ_BARRIER, (error, found) => done(found === null ? errorReply(error) : null));
+}
+
+export function hasScript(command: KvCommand): boolean {
+  return command.op === 'transaction' ? command.steps.some(({ op }) => op === 'eval') : command.op === 'eval';
 }
 
 /** Returns true if the command's log entry can hold a message. */

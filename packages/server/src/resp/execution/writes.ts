@@ -6,7 +6,7 @@ import { type Call, OVER_LIMIT_BYTES, type Render } from '../context/command.ts'
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol, toLatin1 } from '../protocol/reply.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from '../protocol/shapes.ts';
-import { mayPublish, mustWait, replyRefused, sendInTurn } from './ordering.ts';
+import { hasScript, mayPublish, mustWait, replyRefused, sendInTurn } from './ordering.ts';
 
 export const LOADING_ERROR = failure('LOADING this node is opening its log; try again in a moment');
 /** Precedes the reason for which a transaction is refused. */
@@ -98,10 +98,6 @@ export function send(call: Call, given: KvCommand, render: Render): null | strin
   if (numbered || !connection.batcher.tryAdd(verdict.command, call.words, answered))
     connection.submit(verdict.command, answered, call.number);
   return null;
-}
-
-function hasScript(command: KvCommand): boolean {
-  return command.op === 'transaction' ? command.steps.some(({ op }) => op === 'eval') : command.op === 'eval';
 }
 
 /** A refused command was not sent, so its sequence number, if it has one, is not used up. */
