@@ -3,7 +3,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { testCluster } from '../src/testing.ts';
 
 const KEPT = { keepResultMs: 600_000 };
-const range = (length) => Array.from({ length }, (_, i) => i);
+const range = (length: number) => Array.from({ length }, (_, i) => i);
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -25,7 +25,7 @@ it.each([
   const member = cluster.node('n1');
   const queue = (kind === 'member' ? member : await cluster.connect()).queue(name, KEPT);
   const jobs = await cluster.run(Promise.all(range(1_200).map((i) => queue.put(i, { attempts: 1 }))));
-  const progress = [];
+  const progress: unknown[] = [];
   const results = jobs.map(({ id }) =>
     queue.result(id, { onProgress: (each) => progress.push(each) }).catch(({ details }) => details?.reason),
   );
@@ -33,11 +33,11 @@ it.each([
   const lookups = countLookups();
 
   const first = await member.queue(name).take();
-  await first.progress('half');
+  await first?.progress('half');
   await cluster.advance(1_000);
-  await first.done({ result: 'done' });
-  await (await member.queue(name).take()).retry();
-  await member.queue(name).cancel(jobs[1_199].id);
+  await first?.done({ result: 'done' });
+  await (await member.queue(name).take())?.retry();
+  await member.queue(name).cancel(jobs[1_199]?.id ?? null);
 
   const ended = await cluster.run(Promise.all([results[0], results[1], results[1_199]]));
   expect([ended, progress]).toEqual([['done', 'dead', 'cancelled'], ['half']]);

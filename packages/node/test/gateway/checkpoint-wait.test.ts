@@ -1,4 +1,4 @@
-import { KvMachine } from '@smalti/keyspace';
+import { type KvCommand, KvMachine } from '@smalti/keyspace';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { CallQueue } from '../../src/gateway/call-queue.ts';
@@ -7,15 +7,15 @@ import { gatewayDeps } from './gateway-deps.ts';
 
 const MIB = 1024 * 1024;
 const LIMIT = 128 * MIB;
-const SET = { op: 'set', key: 'k', value: 'v', when: 'always', expiry: 'never', get: false };
-const DEL = { op: 'del', keys: ['k'] };
+const SET: KvCommand = { op: 'set', key: 'k', value: 'v', when: 'always', expiry: 'never', get: false };
+const DEL: KvCommand = { op: 'del', keys: ['k'] };
 
-function setUp(freeBytes, retainedBytes) {
+function setUp(freeBytes: number, retainedBytes: number) {
   const sim = new Simulation();
   const { clock, random } = sim.node('n1').ports;
   const machine = new KvMachine();
-  const memory = {};
-  const report = (bytes, retained) => {
+  const memory: Record<string, unknown> = {};
+  const report = (bytes: number, retained?: number) => {
     const use = { used: LIMIT - bytes, limit: LIMIT, state: 80 * MIB, retained };
     memory.tightest = { voter: 'n2', bytes, limit: LIMIT, retained, use };
     memory.full = bytes > 0 ? [] : ['n2'];
@@ -23,10 +23,12 @@ function setUp(freeBytes, retainedBytes) {
   report(freeBytes, retainedBytes);
   const group = { memory, status: () => ({ machineVersion: { inForce: machine.version } }) };
   const gateway = new Gateway(gatewayDeps({ machine, memory, group, ports: { clock, random } }));
-  const sent = [];
-  const submit = ({ op }, done) => clock.setTimer(sent.push(op), () => done(null, {}));
-  const queue = new CallQueue({ gateway, handle: { submit }, clock, maxWaitingBytes: MIB });
-  const execute = (command, options = {}) => queue.execute(command, options, false).catch((error) => error);
+  const sent: string[] = [];
+  const submit = ({ op }: KvCommand, done: (error: null, executed: object) => void) =>
+    clock.setTimer(sent.push(op), () => done(null, {}));
+  const queue = new CallQueue({ gateway, handle: { submit } as never, clock, maxWaitingBytes: MIB });
+  const execute = (command: KvCommand, options = {}) =>
+    queue.execute(command, options, false).catch((error) => error);
   return { sim, gateway, report, sent, execute };
 }
 
@@ -78,7 +80,7 @@ it.each([
   ['a small part of the limit', 60, 6],
   ['what the checkpoint will free', 4, 3],
 ])('a script that has waited may take no more than %s', (_, retainedMiB, allowanceMiB) => {
-  const script = { op: 'eval', mode: 'write', sha: 'a', source: null, keys: [], args: [] };
-  const { command } = setUp(0, retainedMiB * MIB).gateway.admit(script);
-  expect(command.limits.allowance).toBe(allowanceMiB * MIB);
+  const script: KvCommand = { op: 'eval', mode: 'write', sha: 'a', source: null, keys: [], args: [] };
+  const verdict = setUp(0, retainedMiB * MIB).gateway.admit(script);
+  expect(verdict).toMatchObject({ command: { limits: { allowance: allowanceMiB * MIB } } });
 });

@@ -1,10 +1,10 @@
 import { type Logger, silentLogger, toIndex } from '@smalti/core';
 import type { MemoryUse } from '@smalti/raft';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import type { AnyGroup } from '../../src/machine/node-machine.ts';
 import { memoryTrouble, nodeTrouble } from '../../src/memory/kv-memory.ts';
 import type { NodeMemoryDeps } from '../../src/memory/node-memory.ts';
 import { NodeMemory } from '../../src/memory/node-memory.ts';
-import type { KvGroup } from '../../src/service/node-service.ts';
 
 const LIMIT = 1_000;
 const heap = {
@@ -51,7 +51,7 @@ function make(limit: number | null, scanBacklog?: NodeMemoryDeps['scanBacklog'])
 }
 
 /** Returns a group that behaves like a one-node Raft group. */
-function group(): KvGroup {
+function group(): AnyGroup {
   const full = (): string[] => {
     const last = reported.at(-1);
     return last !== undefined && last.used >= last.limit ? ['n1'] : [];
@@ -72,7 +72,7 @@ function group(): KvGroup {
     memory: members,
     when: { advances },
     checkpointActivity: () => ({ ...activity }),
-  } as unknown as KvGroup;
+  } as unknown as AnyGroup;
 }
 
 beforeEach(() => {

@@ -210,7 +210,7 @@ it('scripts extend a lock in time while a long checkpoint fills the memory', {
   const client = new RawClient(port);
   expect(await client.ask('SET lock mine PX 8000\r\n', '+OK\r\n')).toBe('+OK\r\n');
   const { memory } = member.group;
-  const tightest = { voter: member.node.id, bytes: 0, limit: 2 ** 30, retained: 2 ** 28 };
+  const tightest = { voter: member.group.status().id, bytes: 0, limit: 2 ** 30, retained: 2 ** 28 };
   using _tightest = vi.spyOn(memory, 'tightest', 'get').mockReturnValue(tightest);
   using _full = vi.spyOn(memory, 'full', 'get').mockReturnValue([tightest.voter]);
   const calls = [

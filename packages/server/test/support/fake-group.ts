@@ -264,6 +264,10 @@ export class FakeGroup implements KvGroup, GroupInternals {
     return null;
   }
 
+  checkpointActivity() {
+    return { hasSnapshot: false, progressCount: 0 };
+  }
+
   briefStatus() {
     const status = this.status();
     return { ...status, machineVersion: { ...status.machineVersion, isSettled: true } };

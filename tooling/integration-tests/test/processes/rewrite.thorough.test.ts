@@ -12,11 +12,13 @@ const ROWS = 1_000;
 const ROW_BYTES = 50_000;
 const SMALL_HEAP_MIB = 128;
 
+type Write = (key: string, value: string) => Promise<unknown>;
+
 /**
  * Starts a node for each heap size. Their checkpoints are slow, so each one outlasts a rewrite unless it
  * hurries.
  */
-async function startNodes(heapsMiB, options = {}) {
+async function startNodes(heapsMiB: number[], options = {}) {
   const home = mkdtempSync(join(tmpdir(), 'smalti-rewrite-'));
   const peers = await freeAddresses(heapsMiB.length);
   const children = heapsMiB.map((heapMiB, at) => {
@@ -37,8 +39,8 @@ async function startNodes(heapsMiB, options = {}) {
     await Promise.all(exits);
     rmSync(home, { recursive: true });
   });
-  const [[servers]] = await Promise.all(children.map((child) => once(child, 'message')));
-  return { ...servers, child: children[0] };
+  const messages = await Promise.all(children.map((child) => once(child, 'message')));
+  return { ...messages[0]?.[0], child: children[0] };
 }
 
 async function connectRedis() {
@@ -47,16 +49,16 @@ async function connectRedis() {
   return redis;
 }
 
-async function writerThrough(client) {
+async function writerThrough(client: Awaited<ReturnType<typeof connectSmalti>>): Promise<Write> {
   onTestFinished(() => client.close());
   return (key, value) => client.map('rows').set(key, value);
 }
 
-const WRITERS = {
+const WRITERS: Record<string, () => Promise<Write>> = {
   async 'a member'() {
     const { child } = await startNodes([SMALL_HEAP_MIB]);
     const waiting = new Map();
-    child.on('message', ([key, outcome]) => waiting.get(key)(outcome));
+    child.on('message', ([key, outcome]: [string, string]) => waiting.get(key)(outcome));
     return async (key, value) => {
       child.send([key, value]);
       expect(await new Promise((resolve) => waiting.set(key, resolve))).toBe('ok');
@@ -87,15 +89,16 @@ const WRITERS = {
     const { http } = await startNodes([SMALL_HEAP_MIB], { isService: true });
     const client = await connectService([http], { timeoutMs: 60_000 });
     onTestFinished(() => client.close());
-    return (key, value) => client.commands.put([key, value]);
+    const commands = client.commands as { put(row: [string, string]): Promise<unknown> };
+    return (key, value) => commands.put([key, value]);
   },
 };
 
-it.each(Object.keys(WRITERS))(
+it.each(Object.entries(WRITERS))(
   'data that takes three quarters of the memory is rewritten twice through %s',
   { timeout: 240_000 },
-  async (name) => {
-    const write = await WRITERS[name]();
+  async (_, start) => {
+    const write = await start();
     for (const letter of 'abc') {
       let next = 0;
       const writeRows = async () => {
