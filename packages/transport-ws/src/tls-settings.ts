@@ -13,13 +13,33 @@ export const TLS_VERSIONS = { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3' } as 
 const HAS_OPENSSL =
   process.versions.bun === undefined &&
   process.versions.deno === undefined &&
-  process.versions.openssl.localeCompare('3.5', 'en', { numeric: true }) >= 0;
+  !/^(?:[0-2]|3\.[0-4])\./.test(process.versions.openssl);
+
+/*
+ * A peer may follow the policy of its host, as it does with a given certificate. The lists therefore include
+ * algorithms that only such a policy selects.
+ */
+const CIPHER_SUITES = [
+  'AES_256_GCM_SHA384',
+  'CHACHA20_POLY1305_SHA256',
+  'AES_128_GCM_SHA256',
+  'AES_128_CCM_SHA256',
+];
+
+const FURTHER_GROUPS = [
+  'SecP384r1MLKEM1024',
+  'SecP256r1MLKEM768',
+  ...[1024, 768, 512].map((size) => `MLKEM${size}`),
+  ...[256, 384, 512].map((bits) => `brainpoolP${bits}r1tls13`),
+  ...[4096, 6144, 8192].map((bits) => `ffdhe${bits}`),
+];
 
 /** A node without a certificate also dials nodes that have one, with any type of key. */
 const SIGNATURE_SCHEMES = [
   'ecdsa_secp256r1_sha256',
   'ecdsa_secp384r1_sha384',
   'ecdsa_secp521r1_sha512',
+  ...[256, 384, 512].map((bits) => `ecdsa_brainpoolP${bits}r1tls13_sha${bits}`),
   'ed25519',
   'ed448',
   'mldsa44',
@@ -37,10 +57,10 @@ export const SELF_SIGNED_SETTINGS: SecureContextOptions = {
   ...TLS_VERSIONS,
   ...(HAS_OPENSSL && {
     // The security level can only be set in the list for TLS 1.2, which may not be empty.
-    ciphers: 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:HIGH:@SECLEVEL=2',
-    ecdhCurve: 'DEFAULT',
-    // The question mark skips a scheme that no provider offers, as in FIPS mode.
-    sigalgs: SIGNATURE_SCHEMES.map((scheme) => `?${scheme}`).join(':'),
+    ciphers: `${CIPHER_SUITES.map((suite) => `TLS_${suite}`).join(':')}:HIGH:@SECLEVEL=2`,
+    // The question mark skips an algorithm that no provider offers, as in FIPS mode.
+    ecdhCurve: `DEFAULT/?${FURTHER_GROUPS.join(':?')}`,
+    sigalgs: `?${SIGNATURE_SCHEMES.join(':?')}`,
     // No certificate is verified, so the root certificates need not be loaded.
     ca: [],
   }),

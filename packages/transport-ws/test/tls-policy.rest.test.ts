@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import tls from 'node:tls';
 import { FIRST } from '@smalti/config/certificates';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { tryHandshake } from '../src/tls-settings.ts';
 import { Node, until } from './node.ts';
 
 const CERTIFICATE = { tls: { ...FIRST, verify: false } };
@@ -54,6 +55,22 @@ describe('the TLS defaults of the process', () => {
     a.group.dial(b.transport.address);
     await until('a refusal', () => a.refusals.length > 0);
     expect(a.refusals[0]?.detail).toMatch(/TLS failed.*key too small/);
+  });
+});
+
+describe('a peer that follows the policy of its host', () => {
+  test.each<tls.SecureContextOptions>([
+    { ecdhCurve: 'SecP384r1MLKEM1024' },
+    { ecdhCurve: 'MLKEM1024' },
+    { ecdhCurve: 'brainpoolP384r1tls13' },
+    { ciphers: 'TLS_AES_128_CCM_SHA256' },
+  ])('has algorithms in common with a node without a certificate: %j', async (policy) => {
+    const [host, port] = (await Node.start('a')).transport.address.split(':');
+    const socket = tls.connect({ ...policy, host, port: Number(port), rejectUnauthorized: false });
+    onTestFinished(() => void socket.destroy());
+    await once(socket, 'secureConnect');
+    expect(socket.getProtocol()).toBe('TLSv1.3');
+    await tryHandshake(tls.createServer({ ...policy, ...FIRST }));
   });
 });
 
