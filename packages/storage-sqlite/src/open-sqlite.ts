@@ -1,7 +1,15 @@
 import { isBuiltin } from 'node:module';
-import { resolve } from 'node:path';
-import { type LogStore, type PeerId, type Random, type Scheduler, SmaltiError } from '@smalti/core';
-import { storeOver } from '@smalti/core/storage';
+import { dirname, resolve } from 'node:path';
+import {
+  type Disk,
+  type DiskLock,
+  type LogStore,
+  type PeerId,
+  type Random,
+  type Scheduler,
+  SmaltiError,
+} from '@smalti/core';
+import { storageErrorOf, storeOver } from '@smalti/core/storage';
 import { makePrivateFile } from './private-file.ts';
 import { ThreadedMedium } from './threaded-medium.ts';
 
@@ -19,6 +27,13 @@ export interface OpenSqlite {
   readonly scheduler: Scheduler;
   /** Generates the incarnation of a new store. */
   readonly random: Random;
+  /** The node's data directory. The node's lock protects a database that is directly in it. */
+  readonly directory?: string | undefined;
+  /**
+   * Locks a database elsewhere, through a folder beside it with the suffix `-lock`. SQLite's own lock ends
+   * when the process copies the database.
+   */
+  readonly openDisk?: ((directory: string) => Promise<Disk>) | undefined;
 }
 
 const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.10.0-dev' } as const;
@@ -41,7 +56,7 @@ const PLUGIN = { name: '@smalti/storage-sqlite', version: '0.10.0-dev' } as cons
  * - `BAD_OPTION`: `file` is empty, `:memory:` or not a string.
  * - `PLUGIN_MISMATCH`: Node.js was built or started without `node:sqlite`.
  */
-export async function openSqlite({ file, ...given }: OpenSqlite): Promise<LogStore> {
+export async function openSqlite({ file, directory, openDisk, ...given }: OpenSqlite): Promise<LogStore> {
   if (!isBuiltin('node:sqlite')) {
     const text = `${PLUGIN.name} needs node:sqlite, which this Node.js lacks: use a build that includes it, without --no-experimental-sqlite`;
     throw new SmaltiError('PLUGIN_MISMATCH', text);
@@ -51,5 +66,28 @@ export async function openSqlite({ file, ...given }: OpenSqlite): Promise<LogSto
   }
   const path = resolve(file);
   await makePrivateFile(path);
-  return await storeOver(new ThreadedMedium(path, given.node), { ...given, plugin: PLUGIN });
+  const isInDirectory = directory !== undefined && resolve(directory) === dirname(path);
+  const lock = isInDirectory || openDisk === undefined ? null : await lockBeside(path, openDisk);
+  return await storeOver(new ThreadedMedium(path, given.node, lock), { ...given, plugin: PLUGIN });
+}
+
+async function lockBeside(file: string, openDisk: (directory: string) => Promise<Disk>): Promise<DiskLock> {
+  const disk = await openDisk(`${file}-lock`);
+  return await new Promise((locked, reject) => {
+    disk.lock('lock', (error, lock) => {
+      if (error === null) return locked(lock);
+      if (error.code === 'full') return reject(storageErrorOf(error, file));
+      const [code, text] =
+        error.code === 'locked'
+          ? ([
+              'STORAGE_LOCKED',
+              `${file} is in use by another store (${error.message}). Two nodes cannot share a file`,
+            ] as const)
+          : ([
+              'STORAGE_ACCESS',
+              `${disk.location} cannot be locked (${error.message}). Check its permissions`,
+            ] as const);
+      reject(new SmaltiError(code, text, { cause: error, details: { file } }));
+    });
+  });
 }

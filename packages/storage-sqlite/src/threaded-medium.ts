@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import {
+  type DiskLock,
   type Entry,
   type GroupId,
   type Index,
@@ -26,11 +27,14 @@ interface PendingRequest {
 export class ThreadedMedium implements LogMedium {
   readonly location: string;
   readonly #thread: Worker;
+  readonly #lock: DiskLock | null;
   #pendingRequest: PendingRequest | null = null;
   #exitError: Error | null = null;
 
-  constructor(file: string, node: PeerId) {
+  /** @param lock is released once the database has closed. */
+  constructor(file: string, node: PeerId, lock: DiskLock | null) {
     this.location = file;
+    this.#lock = lock;
     // V8 would reserve up to 512 MiB of address space for code, and abort the process if a limit forbids
     // that.
     const resourceLimits = { codeRangeSizeMb: 16 };
@@ -70,7 +74,12 @@ export class ThreadedMedium implements LogMedium {
   }
 
   async close(): Promise<void> {
-    await this.#request({ kind: 'close' });
+    const lock = this.#lock;
+    try {
+      await this.#request({ kind: 'close' });
+    } finally {
+      if (lock !== null) await new Promise((resolve) => lock.release(resolve));
+    }
   }
 
   #request<T>(question: WorkerRequest, owned: readonly ArrayBuffer[] = []): Promise<T> {

@@ -145,7 +145,8 @@ it('leaves alone what another program, a newer version or another node has writt
 
 /** The names and checksums of all files in the folder. */
 function fingerprint(): readonly string[] {
-  return readdirSync(folder).map((name) => `${name} ${nodeHasher.crc32(readFileSync(join(folder, name)))}`);
+  const files = readdirSync(folder).filter((name) => !name.endsWith('-lock'));
+  return files.map((name) => `${name} ${nodeHasher.crc32(readFileSync(join(folder, name)))}`);
 }
 
 it.each([

@@ -59,7 +59,8 @@ export const STORE_KINDS: Readonly<Record<string, StoreKind>> = {
         packages['platform-node'](),
         packages['storage-sqlite'](),
       ]);
-      return await openSqlite({ ...nodePlatform(), file: join(folder, 'log', 'n1.db'), node });
+      const directory = join(folder, 'log');
+      return await openSqlite({ ...nodePlatform(), directory, file: join(directory, 'n1.db'), node });
     },
   },
 };
