@@ -254,7 +254,12 @@ describe('a round', () => {
     });
     const replica = new ServiceReplica(service, { watchdog });
     expect(replica.round(...Array(9).fill(call(() => (replica.now += 10))))).toEqual([10, 20, 30]);
-    expect(watchdog).toHaveBeenCalledExactlyOnceWith(325, expect.any(Function), expect.any(Function));
+    expect(watchdog).toHaveBeenCalledExactlyOnceWith(
+      325,
+      expect.any(Function),
+      expect.any(Function),
+      undefined,
+    );
   });
 
   it('has no time limit while an inspector is open, and warns once', () => {
@@ -355,6 +360,35 @@ describe('a round', () => {
     expect([replica.round(slow), replica.round(slow)]).toEqual([[], ['time-limit']]);
     expect(replica.round(...['ann', 'bob', ''].map((each) => ({ ...slow, caller: each })))).toEqual(outcomes);
     expect(replica.round(dump)).toEqual([[]]);
+  });
+
+  it('fails a call that fills the heap at its next read, at once if it ran alone', () => {
+    let isHeapFull = false;
+    const createHeapLimit = () => ({
+      isExceeded: false,
+      safeMs: 0,
+      check() {
+        this.isExceeded ||= isHeapFull;
+        return this.isExceeded;
+      },
+      release() {
+        isHeapFull = false;
+      },
+    });
+    const watchdog = Object.assign(terminatingWatchdog.bind(null), { createHeapLimit });
+    const replica = new ServiceReplica(service, { watchdog });
+    const hoarding = call((m) => {
+      m.set('a', 1);
+      isHeapFull = true;
+      replica.now += 1;
+      return m.size;
+    });
+    expect([replica.round(dump, hoarding, dump), replica.round(hoarding, dump)]).toEqual([
+      [[]],
+      ['time-limit'],
+    ]);
+    expect(replica.machine.query(dump)).toEqual([]);
+    expect(replica.errors).toMatchObject([{ message: expect.stringContaining('out of memory') }]);
   });
 
   it('survives the termination of an endless handler', () => {

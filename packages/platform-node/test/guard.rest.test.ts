@@ -110,12 +110,19 @@ it('terminates work while another thread pauses at each exception, as Sentry doe
 it('terminates nothing outside work that ends just at its limit', () => {
   // The duration follows the moment at which the guard fires.
   const program = `let [ms, shotCount] = [2, 0];
+    const { post } = inspector.Session.prototype;
     while (shotCount < 200) {
       await sleep(11);
       await untilReady();
+      let hasFired = false;
+      // Only a shot makes the run end with an evaluation that has a timeout.
+      inspector.Session.prototype.post = function (...request) {
+        hasFired ||= request[1].timeout !== undefined;
+        post.apply(this, request);
+      };
       guard.run(1, () => spin(ms));
-      ms += guard.isReady ? 0.02 : -0.02;
-      if (!guard.isReady) shotCount++;
+      ms += hasFired ? -0.02 : 0.02;
+      if (hasFired) shotCount++;
       spin(1);
     }
     console.log('survived');`;
@@ -222,4 +229,71 @@ it('leaves no guard timing a run that was nested in that of another copy of the 
 it('keeps the ban on generating code from strings', () => {
   const program = `guard.run(60_000, () => { try { eval('0'); } catch ({ name }) { console.log(name); } });`;
   expect(run(program, '--disallow-code-generation-from-strings').stdout).toBe('EvalError');
+});
+
+it('leaves no termination behind for the native code and the microtasks of the same turn', () => {
+  const program = `const { createHmac } = await import('node:crypto');
+    guard.run(10, loopEndlessly);
+    createHmac('sha256', 'key');
+    await null;
+    await sleep(1);
+    console.log('survived');`;
+  expect(run(program)).toEqual({ stdout: 'survived', stderr: '' });
+});
+
+describe('a guard leaves no trace', () => {
+  /** Makes the guard check the heap, and then fire. */
+  const USE = `const use = async () => {
+      let checkCount = 0;
+      guard.run(60_000, () => {});
+      guard.run(60_000, loopEndlessly, { safeMs: 0, check: () => ++checkCount > 10 });
+      await untilReady();
+    };`;
+
+  it('in the ids of heap snapshots', () => {
+    const program = `${USE}
+      const session = new inspector.Session();
+      session.connect();
+      const post = (...request) => new Promise((resolve) => session.post(...request, (_, reply) => resolve(reply)));
+      const { objectId } = (await post('Runtime.evaluate', { expression: 'globalThis.marker = {}' })).result;
+      const idOfMarker = async () => (await post('HeapProfiler.getHeapObjectId', { objectId })).heapSnapshotObjectId;
+      await post('HeapProfiler.takeHeapSnapshot', {});
+      const before = await idOfMarker();
+      ${WARM_UP}
+      await use();
+      await sleep(50);
+      console.log(before !== '0' && before === (await idOfMarker()));`;
+    expect(run(program)).toEqual({ stdout: 'true', stderr: '' });
+  });
+
+  it("in a debugger's scripts", () => {
+    const program = `${USE}
+      await use();
+      const session = new inspector.Session();
+      session.connect();
+      session.post('Debugger.enable');
+      let scriptCount = 0;
+      session.on('Debugger.scriptParsed', () => scriptCount++);
+      for (let i = 0; i < 100; i++) guard.run(60_000, () => {});
+      let checkCount = 0;
+      guard.run(60_000, () => { while (checkCount < 10) spin(1); }, { safeMs: 0, check: () => void checkCount++ });
+      console.log(scriptCount);`;
+    expect(run(program).stdout).toBe('0');
+  });
+
+  it.each(['', 'process.exit();', 'guard.run(60_000, () => process.exit());'])(
+    'in the output of a process that ends with "%s"',
+    (end) => {
+      expect(run(`${USE} await use(); writeSync(1, 'used'); ${end}`)).toEqual({ stdout: 'used', stderr: '' });
+    },
+  );
+
+  it('that would keep a process with an open inspector from ending by its own signal', () => {
+    const program = `${USE} inspector.open(0, '127.0.0.1'); await use(); await sleep(50);
+      writeSync(1, 'used');
+      process.kill(process.pid, 'SIGTERM');`;
+    const args = ['--input-type=module', '-e', HEADER + program];
+    const { signal } = spawnSync(process.execPath, args, { timeout: 30_000, killSignal: 'SIGKILL' });
+    expect(signal).toBe('SIGTERM');
+  });
 });

@@ -29,9 +29,8 @@ describe('a guard', () => {
     ['a loop', loopEndlessly],
     ['a regular expression', () => void /(a+)+$/.test(`${'a'.repeat(100)}b`)],
     ['a wait', () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)],
-  ])('terminates %s, and runs further work in the next turn', async (_, work) => {
+  ])('terminates %s, and runs further work', async (_, work) => {
     expect(guard.run(10, work)).toBe(false);
-    expect(guard.run(LONG_MS, () => {})).toBeNull();
     await nextTurn();
     expect(guard.run(LONG_MS, () => {})).toBe(true);
   });
@@ -70,6 +69,17 @@ it('runs no work before the guard has started, or after it has been idle', async
   expect(await guard.ended).toBe(true);
   expect(guard.run(LONG_MS, work)).toBeNull();
   expect(work).not.toHaveBeenCalled();
+});
+
+it('outlasts its idle time while it is retained', async () => {
+  const guard = new Guard(1);
+  guard.isRetained = true;
+  await guard.started();
+  expect(guard.run(20, loopEndlessly)).toBe(false);
+  await nextTurn();
+  expect(guard.run(20, loopEndlessly)).toBe(false);
+  guard.isRetained = false;
+  expect(await guard.ended).toBe(true);
 });
 
 it('starts no thread for a run once runs are frequent, except for a nested one', async () => {

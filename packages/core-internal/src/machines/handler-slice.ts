@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@smalti/core';
 import { runDetached } from '../calls/async-scope.ts';
-import type { PagedReads, Watchdog } from './service-hooks.ts';
+import type { HeapLimit, PagedReads, Watchdog } from './service-hooks.ts';
 import { recordTermination } from './terminations.ts';
 
 export interface SlicePorts {
@@ -21,19 +21,28 @@ export interface SliceLimits {
   readonly budgetMs: number;
   /** The watchdog terminates the work after this time. Null if the work must not be terminated. */
   readonly hardLimitMs: number | null;
+  /** If true, a call that nearly fills the heap is stopped like one that is out of time. */
+  readonly limitsHeap: boolean;
 }
+
+/** The reads of a call measure the heap at this interval, so a short call never does. */
+const HEAP_CHECK_MS = 1;
+
+/** Completes the error of a call that was stopped for its memory, after the call's name. */
+export const OUT_OF_MEMORY_TEXT =
+  'was stopped, because it would have run the node out of memory: keep fewer rows or values at once, as with an index or a limit, or raise --max-old-space-size';
 
 /** The loggers that have received the warning about the inspector. */
 const warnedLoggers = new WeakSet<object>();
 
 /**
- * Enforces the time limits while a service's handlers run. A use of the watchdog, which terminates endless
+ * Enforces the limits of time and memory while a service's handlers run. A use of the watchdog, which terminates endless
  * code, costs more than a small call, so several calls run under it one after another: that is one *time
  * slice*. This class measures the slice and the call that is running in it.
  */
 export class HandlerSlice<Call> {
   /**
-   * True if the current call has been found out of time. It stays true even if the handler catches the
+   * True if the current call has been found out of time or memory. It stays true even if the handler catches the
    * exception of its read.
    */
   hasOverrun = false;
@@ -44,6 +53,8 @@ export class HandlerSlice<Call> {
   /** A breakpoint must not fail a call, so no time limit applies under a debugger. */
   readonly #isUnlimited: boolean;
   readonly #startedAt: number;
+  readonly #heap: HeapLimit | undefined;
+  #heapCheckedAt: number;
   #callStartedAt = 0;
   #readMsBeforeCall = 0;
 
@@ -55,6 +66,13 @@ export class HandlerSlice<Call> {
     this.#isUnlimited = ports.watchdog?.isInspectorOpen?.() === true;
     if (this.#isUnlimited) warnOfInspector(ports.logger);
     this.#startedAt = ports.clock.now();
+    this.#heap = limits.limitsHeap ? ports.watchdog?.createHeapLimit?.() : undefined;
+    this.#heapCheckedAt = this.#startedAt;
+  }
+
+  /** True if the slice has exceeded its memory. No further call starts then. */
+  get isOutOfMemory(): boolean {
+    return this.#heap?.isExceeded === true;
   }
 
   get elapsedMs(): number {
@@ -68,7 +86,7 @@ export class HandlerSlice<Call> {
 
   /** True if the current call would be within its limit without its reads of the disk. */
   get isDiskBound(): boolean {
-    return this.#diskMs > 0 && !this.#exceedsCallLimit(this.#ports.clock.now());
+    return this.#diskMs > 0 && !this.isOutOfMemory && !this.#exceedsCallLimit(this.#ports.clock.now());
   }
 
   /** Runs the work in the async context of no request. Returns false if the watchdog has terminated it. */
@@ -78,10 +96,17 @@ export class HandlerSlice<Call> {
     let isFinished = true;
     const watched = (): void => {
       if (watchdog === undefined || hardLimitMs === null) work();
-      else isFinished = watchdog(this.#isUnlimited ? Number.POSITIVE_INFINITY : hardLimitMs, work, onPromise);
+      else
+        isFinished = watchdog(
+          this.#isUnlimited ? Number.POSITIVE_INFINITY : hardLimitMs,
+          work,
+          onPromise,
+          this.#heap,
+        );
     };
     // Inside the watchdog, a termination would skip the cleanup of `speculate` and of the async scope.
     runDetached(pagedReads === null ? watched : () => pagedReads.speculate(watched));
+    this.#heap?.release();
     if (!isFinished && watchdog !== undefined && this.current !== null)
       recordTermination(watchdog, this.#describe(this.current.call));
     return isFinished;
@@ -91,7 +116,7 @@ export class HandlerSlice<Call> {
   start(call: Call, index: number): boolean {
     const { clock, pagedReads } = this.#ports;
     const now = clock.now();
-    if (index > 0 && now - this.#startedAt > this.#limits.startWindowMs) return false;
+    if (index > 0 && (now - this.#startedAt > this.#limits.startWindowMs || this.isOutOfMemory)) return false;
     this.hasOverrun = false;
     this.#callStartedAt = now;
     this.#readMsBeforeCall = pagedReads?.readMs ?? 0;
@@ -101,7 +126,11 @@ export class HandlerSlice<Call> {
 
   /** Updates and returns {@link hasOverrun}. */
   checkOverrun(now = this.#ports.clock.now()): boolean {
-    if (this.#isUnlimited) return false;
+    if (this.#heap !== undefined && now - this.#heapCheckedAt >= HEAP_CHECK_MS) {
+      this.#heapCheckedAt = now;
+      this.hasOverrun ||= this.#heap.check();
+    }
+    if (this.#isUnlimited) return this.hasOverrun;
     this.hasOverrun ||= now - this.#startedAt > this.#limits.budgetMs || this.#exceedsCallLimit(now);
     return this.hasOverrun;
   }

@@ -1,5 +1,5 @@
 /*
- * This file remembers which of a service's handlers the watchdog has terminated at their time limit. A
+ * This file remembers which of a service's handlers the watchdog has terminated at their limits. A
  * termination can leave other libraries in a broken state, so the status warns of it until the process
  * restarts.
  */
@@ -26,5 +26,5 @@ export function describeTerminations(watchdog: Watchdog | undefined): string | n
   if (handlers === undefined) return null;
   const named = [...handlers].slice(0, MAX_NAMED_HANDLERS).join(', ');
   const others = handlers.size > MAX_NAMED_HANDLERS ? ' and others' : '';
-  return `this process has terminated ${named}${others} at the time limit, which may have damaged other libraries that were running then: fix the handler, and restart the process`;
+  return `this process has terminated ${named}${others} at the limit of time or memory, which may have damaged other libraries that were running then: fix the handler, and restart the process`;
 }

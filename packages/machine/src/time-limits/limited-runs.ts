@@ -1,10 +1,10 @@
 // This file runs the handlers of a service under their time limit, because a handler blocks the event loop,
 // and so the heartbeats of Raft. Several calls run in one *time slice*, which a watchdog terminates if a
-// handler does not return. A call that exceeds the limit (an *overrun*) is a *suspect*: it runs once more,
+// handler does not return. A call that exceeds the limit, or nearly fills the heap (an *overrun*) is a *suspect*: it runs once more,
 // alone, because the process may have stalled. After a second overrun the call fails, and similar calls are
 // *barred*, which means that they fail without running for a while.
 import { compareBytes } from '@smalti/core';
-import { type ServiceHost, ServiceReason } from '@smalti/core-internal';
+import { OUT_OF_MEMORY_TEXT, type ServiceHost, ServiceReason } from '@smalti/core-internal';
 import { type Failure, FaultLog, toFailure } from '../calls/failures.ts';
 import type { CallKind } from '../declaration/call-input.ts';
 import type { ServiceCall } from '../formats/service-codecs.ts';
@@ -71,6 +71,8 @@ export class LimitedRuns {
   readonly #logWarning: HandlerScope['warn'];
   readonly #warnings = new Map<string, string>();
   #suspects: Suspect[] = [];
+  /** True if the last time slice has exceeded its memory. */
+  #wasOutOfMemory = false;
   readonly #flows: Partial<
     Record<RunKind, Pick<Flows<unknown>, 'record' | 'reclassify' | 'sweep' | 'hasLongCalls'>>
   > = {};
@@ -122,14 +124,15 @@ export class LimitedRuns {
     };
     const isFinished = slice.watch(() => this.#runCalls(batch, slice, outcomes, fail, endRun));
     const { current } = slice;
+    this.#wasOutOfMemory = slice.isOutOfMemory;
     const isOverrun = (!isFinished || slice.hasOverrun) && current?.index === outcomes.length;
     if (isOverrun) endRun(current.call, current.index);
     slice.catchRejections(this.faults, failures);
     // A termination or a stack overflow may have interrupted an update of the cache.
     if (!isFinished || failures.some(([, failure]) => isStackOverflow(failure))) pagedReads?.clearCache();
     this.#record(runs, this.pauses.count(batch.kind, slice.blockedMs, runs));
-    if (isOverrun && this.#countOverrun(batch.kind, current.call, slice.isDiskBound)) {
-      outcomes.push(fail(current.call, this.#timeoutOf(batch.kind, current.call)));
+    if (isOverrun && this.#countOverrun(batch.kind, current, slice)) {
+      outcomes.push(fail(current.call, this.#overrunFailure(batch.kind, current.call)));
       flows?.reclassify(current.call, batch.sourceAt?.(current.index));
     }
     for (const [name, failure] of failures) this.faults.report(name, failure);
@@ -148,7 +151,7 @@ export class LimitedRuns {
       run,
       fail: (_, failure) => failure,
     });
-    return outcome ?? this.#timeoutOf(kind, call);
+    return outcome ?? this.#overrunFailure(kind, call);
   }
 
   /** Returns how much longer the calls of a command from a known caller are barred. */
@@ -180,9 +183,11 @@ export class LimitedRuns {
     blamed?.flows?.record(blamed.call, blamed.source, blamed.ms, true, now);
   }
 
-  #timeoutOf(kind: RunKind, { name }: ServiceCall): Failure {
-    const message = `the ${kind} ${name} timed out after running for ${this.host.maxMs} ms: look for an endless loop, or do less in one call`;
-    return { reason: ServiceReason.timeLimit, message, frames: '' };
+  #overrunFailure(kind: RunKind, { name }: ServiceCall): Failure {
+    const why = this.#wasOutOfMemory
+      ? OUT_OF_MEMORY_TEXT
+      : `timed out after running for ${this.host.maxMs} ms: look for an endless loop, or do less in one call`;
+    return { reason: ServiceReason.timeLimit, message: `the ${kind} ${name} ${why}`, frames: '' };
   }
 
   #runCalls<Outcome>(
@@ -250,7 +255,11 @@ export class LimitedRuns {
   }
 
   /** Returns true if the call has used its last run. */
-  #countOverrun(kind: RunKind, call: ServiceCall, isDiskBound: boolean): boolean {
+  #countOverrun(
+    kind: RunKind,
+    { call, index }: NonNullable<ServiceSlice['current']>,
+    slice: ServiceSlice,
+  ): boolean {
     // The input is copied, because it may be a view of a message, which the record would outlive.
     const suspect = this.#findSuspect(kind, call) ?? {
       kind,
@@ -260,7 +269,9 @@ export class LimitedRuns {
       until: 0,
     };
     if (!this.#suspects.includes(suspect)) this.#suspects.push(suspect);
-    if (isDiskBound && suspect.diskOverruns < MAX_DISK_OVERRUNS) suspect.diskOverruns += 1;
+    // No stall explains a full heap, and the first call of a slice has filled it alone.
+    if (slice.isOutOfMemory && index === 0) suspect.overruns = MAX_OVERRUNS;
+    else if (slice.isDiskBound && suspect.diskOverruns < MAX_DISK_OVERRUNS) suspect.diskOverruns += 1;
     else suspect.overruns += 1;
     // With a long time limit, the pause alone would outlast the record.
     suspect.until = this.host.clock.now() + this.pauses.longMs(kind) + SUSPECT_MS;

@@ -60,7 +60,14 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
     const hardLimitMs = Math.max(usualHardLimitMs, minHardLimitMs);
     super(
       host,
-      { startWindowMs: START_WINDOW * maxMs, callMs: maxMs, budgetMs, hardLimitMs },
+      // An action may use all memory after its first `await`, so a limit before it would protect nothing.
+      {
+        startWindowMs: START_WINDOW * maxMs,
+        callMs: maxMs,
+        budgetMs,
+        hardLimitMs,
+        limitsHeap: kind !== 'action',
+      },
       ({ name }) => `the ${kind} ${name}`,
     );
     this.#watchdog = host.watchdog;
@@ -86,7 +93,7 @@ export class ServiceSlice extends HandlerSlice<ServiceCall> {
   }
 
   readonly beforeRead = (): void => {
-    if (this.checkOverrun()) throw new RangeError('the handler has exceeded its time limit');
+    if (this.checkOverrun()) throw new RangeError('the handler has exceeded its limit of time or memory');
   };
 
   /** Keeps unhandled rejections from ending the process, and logs the first one of each handler. */

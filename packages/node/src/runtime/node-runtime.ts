@@ -6,11 +6,11 @@ import {
   type SnapshotStore,
   silentMeter,
 } from '@smalti/core';
-import { checkMachineDescriptor, runDetached, serviceOf } from '@smalti/core-internal';
+import { checkMachineDescriptor, inputCheckOf, runDetached, serviceOf } from '@smalti/core-internal';
 import type { KvMachine } from '@smalti/keyspace';
 import { ScriptPreparer } from '@smalti/keyspace/internal';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
-import { type Heap, processHeap } from '@smalti/platform-node/internal';
+import { type Heap, processHeap, vmWatchdog } from '@smalti/platform-node/internal';
 import type {
   AdminOperation,
   AnyStateSync,
@@ -406,6 +406,7 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
       await this.#machineHost.close();
     });
     await this.#machineHost.open(withSpace, signal);
+    const watchdogStarted = this.#retainWatchdog();
     const sync = earlySync ?? (await this.#openArchiveAndSync(keys, platform));
     if (isSnapshotStateMachine(this.checkedMachine)) checkpoints = await opened.openCheckpoints();
     const leases = checkpoints && new WatchedLeases(checkpoints, platform.clock);
@@ -450,9 +451,25 @@ export class NodeRuntime<Machine extends AnyStateMachine = KvMachine> implements
           events.loading?.(progress);
         },
       });
+    await watchdogStarted;
     const group = await retryWhileFull(join, platform, signal);
     this.#fileWatch?.start();
     this.#serveGroup(withInternals(group), leases, platform, events);
+  }
+
+  /**
+   * Starts the watchdog's thread if other processes can make this node run handlers. Only that thread stops a
+   * handler before it fills the heap, and the first call after a failover may be the one that caused it.
+   */
+  async #retainWatchdog(): Promise<void> {
+    const { listen, http } = this.#settings;
+    const isDefined =
+      serviceOf(this.machine) !== undefined || inputCheckOf(this.machine.queries) !== undefined;
+    const hasHandlers = isDefined || Boolean(this.clientQueryTimeoutMs);
+    if (this.#deps.ports !== undefined || !hasHandlers || !(listen || http)) return;
+    const { started, release } = vmWatchdog.retain();
+    this.#shutdown.closers.push(async () => release());
+    await started;
   }
 
   /** Opens the archive, if the node has one, and returns the sync strategies, which fetch from it. */

@@ -7,13 +7,22 @@
  *     absent ←guard─ idle ←main─ run
  *
  * Each step but the guard's way out of `firing` is a compare-and-swap. So the guard fires only at a run that
- * has not ended, and the main thread always learns of a shot before it leaves that run.
+ * has not ended, and the main thread always learns of a shot before it leaves that run. When the process
+ * exits, the main thread stores `absent`, which ends the guard.
  */
+import { THREAD_STATE_NAME, triggerExpression } from './thread-state.ts';
 
 /** The indexes of the shared words. Nothing changes the one at `SLEEP`. */
 export const STATE = 0;
 export const LIMIT_MS = 1;
 const SLEEP = 2;
+/** From this time of a run on, the guard has the main thread check its heap. */
+export const HEAP_CHECK_MS = 3;
+/** While this word is not 0, the guard does not end for being idle. */
+export const IS_RETAINED = 4;
+/** This word is 1 while the guard has a session with the main thread. */
+export const IS_CONNECTED = 5;
+export const WORD_COUNT = 6;
 
 export const GuardState = {
   /** The thread is starting, or has ended. */
@@ -27,6 +36,7 @@ export const GuardState = {
 
 /** The guard looks at the state this often while runs start, so it notices a run at most this late. */
 const POLL_MS = 10;
+const HEAP_POLL_MS = 2;
 /**
  * The guard fires again if the main thread stays in the run for this many polls after a shot, because a
  * termination can be swallowed: by another evaluation, by the end of a `vm` timeout, or while Node.js records
@@ -45,54 +55,94 @@ const CLEARING_EVALUATION = { expression: 'for (let i = 0; i < 1e7; i++);', time
 /** The guard receives this object as its `workerData`. */
 export interface GuardData {
   readonly words: Int32Array;
-  /** The guard ends after this time without a run. */
+  /** The guard ends after one to two times this long without a run. */
   readonly maxIdleMs: number;
+  /** False if the guard must compile a script for each check of the heap. */
+  readonly hasTriggers: boolean;
 }
 
 export const GUARD_PROGRAM: string = `
 const { Session } = process.getBuiltinModule('node:inspector');
-const { words, maxIdleMs } = process.getBuiltinModule('node:worker_threads').workerData;
+const { words, maxIdleMs, hasTriggers } = process.getBuiltinModule('node:worker_threads').workerData;
 const SHOT = ['Runtime.terminateExecution'];
 const CLEARING = ['Runtime.evaluate', ${JSON.stringify(CLEARING_EVALUATION)}];
+const load = (index) => Atomics.load(words, index);
 const swap = (from, to) => Atomics.compareExchange(words, ${STATE}, from, to) === from;
-const announce = (state) => {
-  Atomics.store(words, ${STATE}, state);
-  Atomics.notify(words, ${STATE});
+const announce = (index, value) => {
+  Atomics.store(words, index, value);
+  Atomics.notify(words, index);
 };
+let [session, trigger, wasUsed] = [null, null, false];
 
-// Resolves when the main thread has handled the requests, whose replies may come much later, or never. The
-// session is short, because Node.js prints a notice if the process exits while one is connected.
-async function send(...requests) {
-  const session = new Session();
+// The guard connects only when a run needs it, because Node.js prints a notice if a process sends itself a
+// fatal signal meanwhile. It then stays connected, because V8 forgets the ids of heap snapshots when any
+// session ends.
+function connect() {
+  announce(${IS_CONNECTED}, 1);
+  session = new Session();
   session.connectToMainThread();
-  for (const request of requests) session.post(...request);
-  await new Promise((resolve) => session.post('Runtime.getIsolateId', resolve));
-  session.disconnect();
+  // With an open inspector port, the signal would wait for this session.
+  session.on('NodeRuntime.waitingForDisconnect', disconnect);
+  session.post('NodeRuntime.notifyWhenWaitingForDisconnect', { enabled: true });
+}
+
+function disconnect() {
+  session?.disconnect();
+  session = trigger = null;
+  announce(${IS_CONNECTED}, 0);
+}
+
+function ask(method, params) {
+  if (session === null) connect();
+  return new Promise((resolve) => session.post(method, params, (_, reply) => resolve(reply)));
+}
+
+// Resolves when the main thread has handled the requests, whose replies may come much later, or never.
+async function send(...requests) {
+  for (const request of requests) void ask(...request);
+  await ask('Runtime.getIsolateId');
+}
+
+// If the run has exceeded its memory, the main thread sets its time limit to 0.
+async function checkHeap() {
+  if (!hasTriggers) return ask('Runtime.evaluate', { expression: '${THREAD_STATE_NAME}.checkHeap?.()' });
+  trigger ??= await ask('Runtime.evaluate', { expression: ${JSON.stringify(triggerExpression('checkHeap'))} });
+  await ask('Runtime.getProperties', { objectId: trigger?.result.objectId, accessorPropertiesOnly: true });
 }
 
 async function guard() {
-  await send();
-  announce(${GuardState.idle});
+  // A thread without an inspector must fail now, and not at its first shot.
+  new Session().connect();
+  announce(${STATE}, ${GuardState.idle});
   let [seen, seenAt, polls] = [${GuardState.idle}, 0, 0];
   for (;;) {
-    const waited = Atomics.wait(words, ${STATE}, ${GuardState.idle}, maxIdleMs);
-    if (waited === 'timed-out' && swap(${GuardState.idle}, ${GuardState.absent})) return;
-    const state = Atomics.load(words, ${STATE});
+    await Atomics.waitAsync(words, ${STATE}, ${GuardState.idle}).value;
+    const state = load(${STATE});
+    if (state === ${GuardState.absent}) return;
+    wasUsed = true;
     if (state !== seen) [seen, seenAt, polls] = [state, performance.now(), 0];
-    const leftMs = state > 0 ? seenAt + Atomics.load(words, ${LIMIT_MS}) - performance.now() : ${POLL_MS};
+    const timeUntil = (index) => (state > 0 ? seenAt + load(index) - performance.now() : ${POLL_MS});
+    if (timeUntil(${HEAP_CHECK_MS}) <= 0 && timeUntil(${LIMIT_MS}) > 0) await checkHeap();
+    const leftMs = timeUntil(${LIMIT_MS});
     if ((leftMs <= 0 || polls === ${POLLS_PER_SHOT}) && swap(state, ${GuardState.firing})) {
       await (state > 0 ? send(SHOT) : send(CLEARING, SHOT));
-      announce(${GuardState.fired});
+      announce(${STATE}, ${GuardState.fired});
       polls = 0;
     } else if (state === ${GuardState.fired} && ++polls > 1) await send();
-    Atomics.wait(words, ${SLEEP}, 0, leftMs > 0 ? Math.min(leftMs, ${POLL_MS}) : ${POLL_MS});
+    const heapMs = Math.max(timeUntil(${HEAP_CHECK_MS}), ${HEAP_POLL_MS});
+    Atomics.wait(words, ${SLEEP}, 0, leftMs > 0 ? Math.min(leftMs, heapMs, ${POLL_MS}) : ${POLL_MS});
   }
 }
 
-// A session does not keep the event loop alive while it awaits a reply.
-const keepAlive = setInterval(() => {}, 2 ** 30);
+// This timer also keeps the event loop alive, which no wait and no session does.
+const idleTimer = setInterval(() => {
+  if (!wasUsed && load(${IS_RETAINED}) === 0 && swap(${GuardState.idle}, ${GuardState.absent}))
+    Atomics.notify(words, ${STATE});
+  wasUsed = false;
+}, maxIdleMs);
 guard().finally(() => {
-  announce(${GuardState.absent});
-  clearInterval(keepAlive);
+  announce(${STATE}, ${GuardState.absent});
+  disconnect();
+  clearInterval(idleTimer);
 });
 `;

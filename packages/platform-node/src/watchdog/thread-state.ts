@@ -5,15 +5,17 @@
  */
 import { runInThisContext } from 'node:vm';
 
-/** The copies may have different versions, so a change of the state's shape or meaning needs a new name. */
+/** The copies may have different versions, so a change of a field's type or meaning needs a new name. */
 export const THREAD_STATE_NAME = '__smaltiWatchdog';
 
 export interface ThreadState {
   /** The next evaluation calls this function. */
   evaluated: (() => void) | null;
+  /** During a guarded run, the guard calls this function to have the heap checked. */
+  checkHeap?: (() => void) | null;
   /** True during a run, so that a nested run uses no guard. */
   isRunning: boolean;
-  /** After a swallowed shot, V8 refuses that of any guard until the turn of the event loop ends. */
+  /** After a shot that could not be cleared, V8 refuses that of any guard until the turn of the event loop ends. */
   hasShotInTurn: boolean;
 }
 
@@ -24,3 +26,12 @@ export const threadState: ThreadState = runInThisContext(
     ? `const ${THREAD_STATE_NAME} = ${JSON.stringify(INITIAL)}; ${THREAD_STATE_NAME}`
     : THREAD_STATE_NAME,
 );
+
+/**
+ * Returns the expression of a *trigger*: an object that calls a function of the state when the inspector
+ * lists its properties. That compiles nothing, whereas each `Runtime.evaluate` compiles a script, which an
+ * enabled debugger keeps for ever. V8 lists the keys twice.
+ */
+export function triggerExpression(field: 'evaluated' | 'checkHeap'): string {
+  return `({ __proto__: new Proxy({}, { ownKeys: () => (${THREAD_STATE_NAME}.${field}?.(), []) }) })`;
+}

@@ -1,6 +1,6 @@
 /*
  * This file runs synchronous work, and terminates the work at a time limit. The main thread of Node.js has a
- * guard for that, once it has had enough runs to repay its start. Every other run uses a timeout of
+ * guard for that, while a node retains it, or once it has had enough runs to repay its start. Every other run uses a timeout of
  * `node:vm`. That timeout needs file descriptors, so the inspector's timeout takes over while descriptors are
  * scarce. Each `run` function returns false if the work has reached its limit.
  */
@@ -9,7 +9,7 @@ import { isMainThread } from 'node:worker_threads';
 import { nextTick } from '../real-timers.ts';
 import { areDescriptorsScarce, withSpareDescriptors } from './descriptors.ts';
 import { evaluateWithTimeout } from './evaluate.ts';
-import { Guard } from './guard.ts';
+import { Guard, type RunHeap } from './guard.ts';
 import { threadState } from './thread-state.ts';
 
 /** The timeouts of this many runs cost about as much as starting a guard, so a short program starts none. */
@@ -29,34 +29,60 @@ let guard: Guard | null = null;
 let unguardedRunCount = 0;
 /** Each failure of a guard doubles the number of runs before the next attempt. */
 let failedGuardCount = 0;
+let retainerCount = 0;
 
-/** Runs `work` for at most `ms`, a whole number. It also works at the limit of open files. */
-export function runWithTimeout(ms: number, work: () => void): boolean {
+/**
+ * Runs `work` for at most `ms`, a whole number. It also works at the limit of open files. Only a guard
+ * enforces the limit `heap`.
+ */
+export function runWithTimeout(ms: number, work: () => void, heap?: RunHeap): boolean {
   // Spare descriptors are the last resort, because another thread can take them as soon as they are closed.
-  if (!process.features?.inspector || process.permission?.has('inspector') === false)
-    return withSpareDescriptors(() => runInVm(ms, work));
+  if (!mayUseInspector()) return withSpareDescriptors(() => runInVm(ms, work));
   // The termination of the outer run would leave a guard timing the inner one.
   if (threadState.isRunning || !MAY_HAVE_GUARD) return runUnguarded(ms, work);
   if (guard === null && ++unguardedRunCount === MIN_RUNS_FOR_GUARD * 2 ** failedGuardCount)
     nextTick(() => void keepGuard());
   threadState.isRunning = true;
   try {
-    return guard?.run(ms, work) ?? runUnguarded(ms, work);
+    return guard?.run(ms, work, heap) ?? runUnguarded(ms, work);
   } finally {
     threadState.isRunning = false;
   }
 }
 
-/** Starts a guard, and forgets it when it has ended. */
+/**
+ * Keeps a guard running until `release` is called, so that even the first run has one. `started` resolves
+ * when it runs, or cannot.
+ */
+export function retainGuard(): { readonly started: Promise<void>; release(): void } {
+  const count = (change: number): void => {
+    retainerCount += change;
+    if (guard !== null) guard.isRetained = retainerCount > 0;
+  };
+  count(1);
+  if (MAY_HAVE_GUARD && mayUseInspector()) void keepGuard();
+  return { started: guard?.started() ?? Promise.resolve(), release: () => count(-1) };
+}
+
+function mayUseInspector(): boolean {
+  return Boolean(process.features?.inspector) && process.permission?.has('inspector') !== false;
+}
+
+/** Starts a guard unless there is one, and forgets it when it has ended. */
 async function keepGuard(): Promise<void> {
+  if (guard !== null) return;
   try {
     if (!areDescriptorsScarce()) guard = new Guard();
   } catch {
     // A limit or the permission model forbids another thread.
   }
-  if (!(await guard?.ended)) failedGuardCount += 1;
+  if (guard !== null) guard.isRetained = retainerCount > 0;
+  const wasIdle = guard !== null && (await guard.ended);
+  if (!wasIdle) failedGuardCount += 1;
   guard = null;
   unguardedRunCount = 0;
+  // The guard was already ending when it was retained.
+  if (wasIdle && retainerCount > 0) void keepGuard();
 }
 
 function runUnguarded(ms: number, work: () => void): boolean {

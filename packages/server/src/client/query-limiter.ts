@@ -6,6 +6,7 @@ import {
   GuardedQuery,
   HandlerSlice,
   inputCheckOf,
+  OUT_OF_MEMORY_TEXT,
   type Watchdog,
 } from '@smalti/core-internal';
 import type { NodeService } from '@smalti/node/internal';
@@ -146,6 +147,7 @@ export class QueryLimiter {
         callMs: this.#limitMs,
         budgetMs: Number.POSITIVE_INFINITY,
         hardLimitMs: this.#mayTerminate ? ROUND_MS + this.#limitMs + WATCHDOG_GRACE_MS : null,
+        limitsHeap: true,
       },
       ({ query }) => (this.#isDefinedMachine ? `the query ${(query as DefinedCall).name}` : 'a query'),
     );
@@ -169,7 +171,8 @@ export class QueryLimiter {
     this.#machine.checkReads();
     for (const { due, outcome, ms } of attempts) {
       if (outcome !== null && 'error' in outcome) this.#reportException(due.query, outcome.error);
-      if (this.#dueQueries.delete(due)) due.settle(outcome ?? { error: this.#reportOverrun(due.query) }, ms);
+      if (this.#dueQueries.delete(due))
+        due.settle(outcome ?? { error: this.#reportOverrun(due.query, slice) }, ms);
     }
   }
 
@@ -188,7 +191,7 @@ export class QueryLimiter {
     let countedTo = clock.now();
     const beforeRead = (): void => {
       const now = clock.now();
-      if (slice.checkOverrun(now)) throw this.#overrunError(query);
+      if (slice.checkOverrun(now)) throw this.#overrunError(query, slice);
       this.#unpolledMs += now - countedTo;
       countedTo = now;
       this.#pollConnections(now);
@@ -228,8 +231,8 @@ export class QueryLimiter {
     this.#loggedWarnings.add(text);
   }
 
-  #reportOverrun(query: unknown): SmaltiError {
-    const error = this.#overrunError(query);
+  #reportOverrun(query: unknown, slice: HandlerSlice<DueQuery>): SmaltiError {
+    const error = this.#overrunError(query, slice);
     if (!this.#loggedWarnings.has(error.message)) this.#deps.logger.warn(error.message);
     this.#loggedWarnings.add(error.message);
     return error;
@@ -241,12 +244,14 @@ export class QueryLimiter {
     for (const connection of this.connections) connection.keepAlive(now);
   }
 
-  #overrunError(query: unknown): SmaltiError {
+  #overrunError(query: unknown, { isOutOfMemory }: HandlerSlice<DueQuery>): SmaltiError {
     const [name, how] = this.#isDefinedMachine
       ? [` ${(query as DefinedCall).name}`, ' (scan takes a limit)']
       : ['', ''];
-    const text = `a client's query${name} timed out after running for ${this.#limitMs} ms: read less at once${how}, run it on a member, or raise clientQueryTimeoutMs (--client-query-timeout)`;
-    return new SmaltiError('TIMEOUT', text, {
+    const why = isOutOfMemory
+      ? OUT_OF_MEMORY_TEXT
+      : `timed out after running for ${this.#limitMs} ms: read less at once${how}, run it on a member, or raise clientQueryTimeoutMs (--client-query-timeout)`;
+    return new SmaltiError('TIMEOUT', `a client's query${name} ${why}`, {
       outcome: 'none',
       retryable: false,
       details: { reason: OVER_LIMIT_REASON },

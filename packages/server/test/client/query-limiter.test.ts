@@ -38,6 +38,7 @@ function createNode(machine: object) {
     const { name } = query as { name: string };
     while (name === 'spin');
     if (name === 'slow') now += 60_000;
+    if (name === 'large') now += 1;
     Reflect.get(query as object, BEFORE_READ)?.();
     return name.length;
   }
@@ -91,6 +92,21 @@ it.each([DEFINED, WRAPPER])('an open inspector lifts the limit, with one warning
   expect(logger.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('inspector'));
   Object.assign(watchdog, { isInspectorOpen: () => false });
   expect(await run(['slow'])).toMatchObject([{ error: { code: 'TIMEOUT' } }]);
+});
+
+it('a query that fills the heap fails alone, and is not sent to another node', async () => {
+  const { run, watchdog } = createNode(DEFINED);
+  const createHeapLimit = () => ({
+    isExceeded: false,
+    check() {
+      this.isExceeded = true;
+      return true;
+    },
+    release() {},
+  });
+  Object.assign(watchdog, { createHeapLimit });
+  const error = { details: { reason: 'query-limit' }, message: expect.stringContaining('out of memory') };
+  expect(await run(['a', 'large', 'ab'])).toMatchObject([answer(1), { error }, answer(2)]);
 });
 
 it('no result of a round counts if the state turns out to be damaged', async () => {

@@ -185,7 +185,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'the wait for a restored node to add its peers, which the restore scenarios test': [
     'raft/bootstrap:INVITATION_MS',
   ],
-  'used only on a platform with a heap, which no run has': ['raft/heap-guard'],
+  'used only on a platform with a heap, which no run has': ['raft/heap-guard', 'core-internal/handler-slice'],
   'paces the saving of diverged states, for which no run has a saver': ['raft/unsaved-states'],
   'bounds the preparation of commands, which only the scenarios of scripts and services have': [
     'raft/prepared-round',
