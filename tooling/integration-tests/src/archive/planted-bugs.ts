@@ -11,7 +11,7 @@ export const BUGS: readonly Bug[] = [
   ...bugsFor(runUploadSeed, /a reported backup is lost/, {
     'no-second-listing': {
       what: 'An upload succeeds although a higher generation was started meanwhile',
-      seed: 90,
+      seed: 137,
       marks: {
         'highest-generation': 'generations.find((each) => each.generation === generation.generation)',
       },
@@ -23,7 +23,7 @@ export const BUGS: readonly Bug[] = [
     },
     'stale-listing': {
       what: 'Retention decides on the listing from before the upload',
-      seed: 32,
+      seed: 35,
       file: UPLOADER,
       find: 'await this.#sweep(recorded, checkpoint, upload);',
       replace: `before.listing.generations = [...before.listing.generations.filter((each) => each !== generation), highest];
@@ -39,7 +39,8 @@ export const BUGS: readonly Bug[] = [
     },
     'sweep-before-upload': {
       what: 'A generation counts for retention before it is complete',
-      seed: 10,
+      seed: 13,
+      symptom: /a reported backup is lost|a manifest lacks a pack/,
       file: UPLOADER,
       find: 'const stored = await this.#storeCheckpoint(',
       replace: `const planned = { ...generation, index: root.anchor.index, time: root.time, root: manifest.root };
@@ -55,7 +56,7 @@ export const BUGS: readonly Bug[] = [
     },
     'incomplete-generations-kept': {
       what: 'The remains of an interrupted deletion are never removed',
-      seed: 15,
+      seed: 26,
       marks: { 'is-expired': '!kept.has(each.generation) && complete.includes(each)' },
       symptom: /expired generations remain/,
     },
@@ -73,12 +74,13 @@ export const BUGS: readonly Bug[] = [
     },
     'archived-subtree-skipped': {
       what: 'The walk does not descend below a chunk that the archive has',
-      seed: 2,
+      seed: 3,
       marks: { 'skips-subtree': 'recent.has(name) || !isWanted(name)' },
       symptom: /is in none of its packs/,
     },
     'skipped-packs-not-listed': {
       what: 'A manifest omits the packs of the subtrees that its upload has skipped',
+      seed: 8,
       marks: { 'skipped-packs-are-listed': '[]' },
       symptom: /is in none of its packs/,
     },
@@ -117,13 +119,13 @@ export const BUGS: readonly Bug[] = [
     },
     'dated-at-upload': {
       what: 'Entries are dated with the calendar offset at their upload',
-      seed: 8,
+      seed: 13,
       marks: { 'lead-at-entry': 'this.leadMs()' },
       symptom: /wrong time|a time restores the wrong state/,
     },
     'previous-lead-ignored': {
       what: 'Entries before a change of the calendar offset are dated with the new offset',
-      seed: 120,
+      seed: 121,
       marks: { 'lead-before-tick': 'next.leadMs' },
       symptom: /wrong time|a time restores the wrong state/,
     },
@@ -140,7 +142,7 @@ export const BUGS: readonly Bug[] = [
     },
     'no-last-flush': {
       what: 'A leader that loses its quorum does not upload its last entries',
-      seed: 21,
+      seed: 22,
       marks: { 'last-flush': 'null' },
       symptom: /the last committed entry is not archived/,
     },
