@@ -92,6 +92,7 @@ describe('the limit on the values of an input', () => {
     await expect(client.execute(listOf(LIMIT + 1) as never)).rejects.toMatchObject(TOO_MANY);
     await expect(client.query(listOf(LIMIT + 1) as never)).rejects.toMatchObject(TOO_MANY);
     expect(await client.execute(listOf(LIMIT) as never)).toBe(LIMIT - 1);
+    expect(await client.query(listOf(LIMIT) as never)).toBe(LIMIT - 1);
     expect(await client.execute([0.1, 'a'.repeat(LIMIT), 2 ** 40] as never)).toBe(3);
   });
 });

@@ -9,7 +9,7 @@ import { HANDSHAKE_MS, PAGED_READ_MS, transferMs } from '../shares/costs.ts';
 import { deriveSessionId, SESSION_SECRET_BYTES } from '../shares/holder-privacy.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { type AcceptedCommand, acceptCommand, acceptQuery } from './accept-call.ts';
-import { decodeCommand, encodeKvResult, isNodeFault, toCallError } from './call-codec.ts';
+import { decodeCommand, decodeQuery, encodeKvResult, isNodeFault, toCallError } from './call-codec.ts';
 import { BARRIER_QUERY, type ClientContext, type Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
@@ -18,6 +18,8 @@ import { LimitedQueries } from './limited-queries.ts';
 import type { QueryOutcome } from './query-limiter.ts';
 import { type ServiceOutcome, ServiceQueries } from './service-queries.ts';
 
+/** A longer query of a hand-written machine waits as bytes, because its objects can take 20 times as much. */
+const MAX_KEPT_QUERY_BYTES = 4 * 1024;
 /**
  * A command that needs a newer machine version than the active one waits this long, in case an upgrade is
  * just ending.
@@ -362,17 +364,21 @@ export class ClientCalls {
     if (isLimited) tenant.charge(gateway.estimateMs(command));
     this.#countInFlight('writes', 1, bytes);
     this.#limitedQueries?.writeFollows();
+    // The handle keeps only bytes, and a hand-written machine's decoded command can be many times larger. So
+    // the callback must not refer to that command.
+    const keyspaceCommand = usesKeyspace(this.#context.service) ? (command as KvCommand) : null;
+    const admitted = keyspaceCommand === null ? { ...verdict, command: null } : verdict;
     this.#handle.submit(
       verdict.command,
       (error, executed) => {
         this.#countInFlight('writes', -1, bytes);
-        this.#window.settled(verdict, bytes, now, this.#orderedCalls.size > 0);
+        this.#window.settled(admitted, bytes, now, this.#orderedCalls.size > 0);
         // A resent write may have been applied long ago.
-        if (executed !== null)
+        if (executed !== null && keyspaceCommand !== null)
           this.grantedJobs?.record(
             id,
             as.sequence,
-            command as KvCommand,
+            keyspaceCommand,
             executed.result as KvResult,
             write.first ? now : Number.NEGATIVE_INFINITY,
           );
@@ -527,7 +533,11 @@ export class ClientCalls {
       return true;
     }
     if (this.#limitedQueries !== null) {
-      const passed = this.#limitedQueries.add(query, read, (outcome) =>
+      const isDecodedAgain =
+        read.query.length > MAX_KEPT_QUERY_BYTES && !this.#context.inputChecker?.hasSchemas;
+      if (isDecodedAgain) query = null;
+      const getQuery = () => (isDecodedAgain ? decodeQuery(service, read.query) : query);
+      const passed = this.#limitedQueries.add(getQuery, read, (outcome) =>
         this.#finishLimitedQuery(id, reservedMs, outcome),
       );
       this.#handle.ask(BARRIER_QUERY, passed, { consistency });

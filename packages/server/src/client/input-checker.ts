@@ -14,6 +14,11 @@ export class InputChecker {
     this.#logger = logger;
   }
 
+  /** False for a hand-written machine. */
+  get hasSchemas(): boolean {
+    return inputCheckOf(this.#service.checkedMachine.inner.queries) !== undefined;
+  }
+
   /**
    * Returns the call to run. The call of a hand-written machine is returned as it is.
    *

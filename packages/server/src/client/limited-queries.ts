@@ -79,7 +79,7 @@ export class LimitedQueries {
   }
 
   /** Returns the callback for the query's read barrier. `done` is called once. */
-  add(query: unknown, { weak, maxAgeMs }: Read, done: (outcome: QueryOutcome) => void) {
+  add(getQuery: () => unknown, { weak, maxAgeMs }: Read, done: (outcome: QueryOutcome) => void) {
     const run = weak ? null : this.#currentReads;
     const isCharged = weak || maxAgeMs != null;
     if (run !== null) {
@@ -88,7 +88,9 @@ export class LimitedQueries {
     }
     const enqueue = (index: number): void => {
       const due: DueQuery = {
-        query,
+        get query() {
+          return getQuery();
+        },
         index,
         mayRun: () =>
           this.#pauseTimer === null && !this.#outbox.isCongested && (!isCharged || this.#tenant.hasTime),

@@ -130,7 +130,12 @@ it('a due query fails if an installed checkpoint may contain the next write of i
   const { limiter } = createNode(DEFINED);
   const queries = new LimitedQueries(limiter, { wake() {} } as never, {} as never, {} as never);
   const outcomes: QueryOutcome[] = [];
-  const add = () => queries.add({ name: 'a' }, { weak: false } as never, (outcome) => outcomes.push(outcome));
+  const add = () =>
+    queries.add(
+      () => ({ name: 'a' }),
+      { weak: false } as never,
+      (outcome) => outcomes.push(outcome),
+    );
   const [firstBarrier, secondBarrier] = [add(), add()];
   queries.writeFollows();
   firstBarrier(null, { at: AT });

@@ -1,3 +1,4 @@
+import { MAX_INPUT_VALUES } from '@smalti/core-internal';
 import type { RequestLimits } from './resp-parser.ts';
 
 /** The limits on the RESP server's memory, and what happens when each is reached. */
@@ -25,7 +26,7 @@ export interface RespLimits extends RequestLimits {
 /** The defaults. A node derives `maxBulkBytes` from `maxCommandBytes`. */
 export const DEFAULT_RESP_LIMITS: RespLimits = Object.freeze({
   maxBulkBytes: 4 * 1024 * 1024,
-  maxArguments: 1_048_576,
+  maxArguments: MAX_INPUT_VALUES,
   maxRequestBytes: 16 * 1024 * 1024,
   maxConnections: 10_000,
   maxOutstanding: 1_024,
