@@ -36,14 +36,14 @@ export const OUT_OF_MEMORY_TEXT =
 const warnedLoggers = new WeakSet<object>();
 
 /**
- * Enforces the limits of time and memory while a service's handlers run. A use of the watchdog, which terminates endless
- * code, costs more than a small call, so several calls run under it one after another: that is one *time
- * slice*. This class measures the slice and the call that is running in it.
+ * Enforces the limits of time and memory while a service's handlers run. A use of the watchdog, which
+ * terminates endless code, costs more than a small call, so several calls run under it one after another:
+ * that is one *time slice*. This class measures the slice and the call that is running in it.
  */
 export class HandlerSlice<Call> {
   /**
-   * True if the current call has been found out of time or memory. It stays true even if the handler catches the
-   * exception of its read.
+   * True if the current call has been found out of time or memory. It stays true even if the handler catches
+   * the exception of its read.
    */
   hasOverrun = false;
   current: { readonly call: Call; readonly index: number } | null = null;

@@ -1,8 +1,8 @@
 // This file runs the handlers of a service under their time limit, because a handler blocks the event loop,
 // and so the heartbeats of Raft. Several calls run in one *time slice*, which a watchdog terminates if a
-// handler does not return. A call that exceeds the limit, or nearly fills the heap (an *overrun*) is a *suspect*: it runs once more,
-// alone, because the process may have stalled. After a second overrun the call fails, and similar calls are
-// *barred*, which means that they fail without running for a while.
+// handler does not return. A call that exceeds the limit, or nearly fills the heap (an *overrun*) is a
+// *suspect*: it runs once more, alone, because the process may have stalled. After a second overrun the call
+// fails, and similar calls are *barred*, which means that they fail without running for a while.
 import { compareBytes } from '@smalti/core';
 import { OUT_OF_MEMORY_TEXT, type ServiceHost, ServiceReason } from '@smalti/core-internal';
 import { type Failure, FaultLog, toFailure } from '../calls/failures.ts';

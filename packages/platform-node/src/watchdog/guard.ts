@@ -1,8 +1,8 @@
 /*
- * The *guard* is one thread that times all runs of the main thread, and terminates a run at its limit of time or memory. A run
- * then costs two atomic operations, where a timeout of `node:vm` starts and joins a thread. The inspector's
- * own timeout is no alternative: it waits for one of V8's worker threads, which the compiler or the garbage
- * collector can occupy for seconds.
+ * The *guard* is one thread that times all runs of the main thread, and terminates a run at its limit of time
+ * or memory. A run then costs two atomic operations, where a timeout of `node:vm` starts and joins a thread.
+ * The inspector's own timeout is no alternative: it waits for one of V8's worker threads, which the compiler
+ * or the garbage collector can occupy for seconds.
  */
 import { setImmediate } from '../real-timers.ts';
 import { startThread } from '../threads/start-thread.ts';
@@ -72,8 +72,8 @@ export class Guard {
   }
 
   /**
-   * Runs `work` for at most `ms`, and returns false if it has reached that limit, or the limit `heap`. Returns null, without
-   * running the work, if the guard is not ready. Runs must not be nested.
+   * Runs `work` for at most `ms`, and returns false if it has reached that limit, or the limit `heap`.
+   * Returns null, without running the work, if the guard is not ready. Runs must not be nested.
    */
   run(ms: number, work: () => void, heap?: RunHeap): boolean | null {
     if (!this.isReady) return null;
@@ -111,7 +111,9 @@ export class Guard {
     return true;
   }
 
-  /** Node.js prints "Waiting for the debugger to disconnect" if the process exits with the guard's session. */
+  /**
+   * Node.js prints "Waiting for the debugger to disconnect" if the process exits with the guard's session.
+   */
   readonly #end = (): void => {
     Atomics.store(this.#words, STATE, GuardState.absent);
     Atomics.notify(this.#words, STATE);

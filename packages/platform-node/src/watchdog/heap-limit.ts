@@ -73,7 +73,9 @@ export class HeapLimit {
     return this.isExceeded;
   }
 
-  /** Frees what a stopped run has kept, or the next run would take that garbage for the application's data. */
+  /**
+   * Frees what a stopped run has kept, or the next run would take that garbage for the application's data.
+   */
   release(): void {
     if (!this.isExceeded) return;
     collector?.();

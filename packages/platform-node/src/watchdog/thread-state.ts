@@ -15,7 +15,10 @@ export interface ThreadState {
   checkHeap?: (() => void) | null;
   /** True during a run, so that a nested run uses no guard. */
   isRunning: boolean;
-  /** After a shot that could not be cleared, V8 refuses that of any guard until the turn of the event loop ends. */
+  /**
+   * After a shot that could not be cleared, V8 refuses that of any guard until the turn of the event loop
+   * ends.
+   */
   hasShotInTurn: boolean;
 }
 

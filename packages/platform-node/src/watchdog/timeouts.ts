@@ -1,8 +1,8 @@
 /*
  * This file runs synchronous work, and terminates the work at a time limit. The main thread of Node.js has a
- * guard for that, while a node retains it, or once it has had enough runs to repay its start. Every other run uses a timeout of
- * `node:vm`. That timeout needs file descriptors, so the inspector's timeout takes over while descriptors are
- * scarce. Each `run` function returns false if the work has reached its limit.
+ * guard for that, while a node retains it, or once it has had enough runs to repay its start. Every other run
+ * uses a timeout of `node:vm`. That timeout needs file descriptors, so the inspector's timeout takes over
+ * while descriptors are scarce. Each `run` function returns false if the work has reached its limit.
  */
 import { createContext, Script } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';

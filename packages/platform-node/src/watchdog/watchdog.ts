@@ -30,7 +30,8 @@ export const vmWatchdog: typeof watch & {
 });
 
 /**
- * Runs `work`, and returns false if `work` was terminated after `ms`, or at the limit `heap`. An infinite `ms` sets no limit.
+ * Runs `work`, and returns false if `work` was terminated after `ms`, or at the limit `heap`. An infinite
+ * `ms` sets no limit.
  *
  * `onPromise` receives each promise that `work` creates. A service passes `onPromise` for commands and
  * queries, which must not end the process, so `process.exit` then throws too. An action runs without
