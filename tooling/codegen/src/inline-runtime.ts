@@ -1,6 +1,7 @@
 /**
  * Replaces the import of protobufjs in generated code by a small reader and writer, for code that is bundled
- * for browsers.
+ * for browsers. The codecs become functions of the module, such as `encodeHello`, so that a bundle has only
+ * the directions that it uses.
  */
 import { readFileSync } from 'node:fs';
 
@@ -13,6 +14,10 @@ const PROTOBUF_IMPORT = /^import .*\$protobuf from "protobufjs\/minimal\.js";$/m
 const KEEP_UNKNOWN_PATTERN =
   /^ +if \(!reader\.discardUnknown\) \{\n.*\n.*\n +\}\n|^ +let start = reader\.pos;\n/gm;
 const WRITE_UNKNOWN_PATTERN = /^ +if \(message\.\$unknowns != null.*\n.*\n.*\n/gm;
+
+const CODEC_PATTERN = /^( +)(\w+)\.(encode|decode) = function (\(.*\n(?:.*\n)*?)\1\};\n\n/gm;
+const CODEC_CALL_PATTERN = /\$root(?:\.\w+)*\.(\w+)\.(encode|decode)\(/g;
+const CODEC_TYPE_PATTERN = /\n *\/\*\*\n(?: *\* .*\n)+ *\*\/\n *static (encode|decode)(\(.*?\.(\w+)(?:\.\$Properties| &).*)\n/g;
 
 const DECLARATIONS = `export class Reader {
     static create(bytes: Uint8Array): Reader;
@@ -38,11 +43,20 @@ export function withInlineRuntime(generated: string): string {
     if (!new RegExp(`(?:^ +|this\\.)${member}\\b`, 'm').test(runtimeSource))
       throw new Error(`the inline runtime lacks ${member}: add it to templates/inline-runtime.js`);
   }
-  return code.replace(PROTOBUF_IMPORT, () => `\n${runtimeSource.trimEnd()}`);
+  const codecs = [...code.matchAll(CODEC_PATTERN)].map(
+    ([, indent = '', message, verb, body = '']) =>
+      `\nexport function ${verb}${message}${body.replaceAll(`\n${indent}`, '\n')}}\n`,
+  );
+  return (code.replace(CODEC_PATTERN, '') + codecs.join(''))
+    .replace(CODEC_CALL_PATTERN, '$2$1(')
+    .replace(PROTOBUF_IMPORT, () => `\n${runtimeSource.trimEnd()}`);
 }
 
 export function withInlineRuntimeTypes(declarations: string): string {
-  return declarations
+  const codecs = [...declarations.matchAll(CODEC_TYPE_PATTERN)].map(
+    ([, verb, signature, message]) => `\nexport function ${verb}${message}${signature}\n`,
+  );
+  return (declarations.replace(CODEC_TYPE_PATTERN, '') + codecs.join(''))
     .replace(PROTOBUF_IMPORT, `\n${DECLARATIONS}`)
     .replaceAll(/\$protobuf\.util\.ProtocolError/g, 'Error')
     .replaceAll('$protobuf.', '');

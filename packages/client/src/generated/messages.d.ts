@@ -44,24 +44,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.ClientFrame.$Shape): smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape;
                 static create(properties?: smalti.client.v1.ClientFrame.$Properties): smalti.client.v1.ClientFrame;
-
-                /**
-                 * Encodes the specified ClientFrame message. Does not implicitly {@link smalti.client.v1.ClientFrame.verify|verify} messages.
-                 * @param message ClientFrame message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.ClientFrame.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a ClientFrame message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape} ClientFrame
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape;
             }
 
             namespace ClientFrame {
@@ -162,24 +144,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Request.$Shape): smalti.client.v1.Request & smalti.client.v1.Request.$Shape;
                 static create(properties?: smalti.client.v1.Request.$Properties): smalti.client.v1.Request;
-
-                /**
-                 * Encodes the specified Request message. Does not implicitly {@link smalti.client.v1.Request.verify|verify} messages.
-                 * @param message Request message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Request.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Request message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Request & smalti.client.v1.Request.$Shape} Request
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Request & smalti.client.v1.Request.$Shape;
             }
 
             namespace Request {
@@ -318,24 +282,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Hello.$Shape): smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape;
                 static create(properties?: smalti.client.v1.Hello.$Properties): smalti.client.v1.Hello;
-
-                /**
-                 * Encodes the specified Hello message. Does not implicitly {@link smalti.client.v1.Hello.verify|verify} messages.
-                 * @param message Hello message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Hello.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Hello message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape} Hello
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape;
             }
 
             namespace Hello {
@@ -412,24 +358,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Write.$Shape): smalti.client.v1.Write & smalti.client.v1.Write.$Shape;
                 static create(properties?: smalti.client.v1.Write.$Properties): smalti.client.v1.Write;
-
-                /**
-                 * Encodes the specified Write message. Does not implicitly {@link smalti.client.v1.Write.verify|verify} messages.
-                 * @param message Write message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Write.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Write message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Write & smalti.client.v1.Write.$Shape} Write
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Write & smalti.client.v1.Write.$Shape;
             }
 
             namespace Write {
@@ -503,24 +431,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Read.$Shape): smalti.client.v1.Read & smalti.client.v1.Read.$Shape;
                 static create(properties?: smalti.client.v1.Read.$Properties): smalti.client.v1.Read;
-
-                /**
-                 * Encodes the specified Read message. Does not implicitly {@link smalti.client.v1.Read.verify|verify} messages.
-                 * @param message Read message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Read.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Read message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Read & smalti.client.v1.Read.$Shape} Read
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Read & smalti.client.v1.Read.$Shape;
             }
 
             namespace Read {
@@ -579,24 +489,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Publish.$Shape): smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape;
                 static create(properties?: smalti.client.v1.Publish.$Properties): smalti.client.v1.Publish;
-
-                /**
-                 * Encodes the specified Publish message. Does not implicitly {@link smalti.client.v1.Publish.verify|verify} messages.
-                 * @param message Publish message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Publish.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Publish message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape} Publish
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape;
             }
 
             namespace Publish {
@@ -655,24 +547,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Follow.$Shape): smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape;
                 static create(properties?: smalti.client.v1.Follow.$Properties): smalti.client.v1.Follow;
-
-                /**
-                 * Encodes the specified Follow message. Does not implicitly {@link smalti.client.v1.Follow.verify|verify} messages.
-                 * @param message Follow message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Follow.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Follow message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape} Follow
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape;
             }
 
             namespace Follow {
@@ -752,24 +626,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.NodeFrame.$Shape): smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape;
                 static create(properties?: smalti.client.v1.NodeFrame.$Properties): smalti.client.v1.NodeFrame;
-
-                /**
-                 * Encodes the specified NodeFrame message. Does not implicitly {@link smalti.client.v1.NodeFrame.verify|verify} messages.
-                 * @param message NodeFrame message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.NodeFrame.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a NodeFrame message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape} NodeFrame
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape;
             }
 
             namespace NodeFrame {
@@ -878,24 +734,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Reply.$Shape): smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape;
                 static create(properties?: smalti.client.v1.Reply.$Properties): smalti.client.v1.Reply;
-
-                /**
-                 * Encodes the specified Reply message. Does not implicitly {@link smalti.client.v1.Reply.verify|verify} messages.
-                 * @param message Reply message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Reply.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Reply message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape} Reply
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape;
             }
 
             namespace Reply {
@@ -996,24 +834,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Welcome.$Shape): smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape;
                 static create(properties?: smalti.client.v1.Welcome.$Properties): smalti.client.v1.Welcome;
-
-                /**
-                 * Encodes the specified Welcome message. Does not implicitly {@link smalti.client.v1.Welcome.verify|verify} messages.
-                 * @param message Welcome message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Welcome.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Welcome message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape} Welcome
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape;
             }
 
             namespace Welcome {
@@ -1081,24 +901,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Answer.$Shape): smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape;
                 static create(properties?: smalti.client.v1.Answer.$Properties): smalti.client.v1.Answer;
-
-                /**
-                 * Encodes the specified Answer message. Does not implicitly {@link smalti.client.v1.Answer.verify|verify} messages.
-                 * @param message Answer message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Answer.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes an Answer message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape} Answer
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape;
             }
 
             namespace Answer {
@@ -1172,24 +974,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Failure.$Shape): smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape;
                 static create(properties?: smalti.client.v1.Failure.$Properties): smalti.client.v1.Failure;
-
-                /**
-                 * Encodes the specified Failure message. Does not implicitly {@link smalti.client.v1.Failure.verify|verify} messages.
-                 * @param message Failure message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Failure.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Failure message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape} Failure
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape;
             }
 
             namespace Failure {
@@ -1257,24 +1041,6 @@ export namespace smalti {
                  */
                 static create(properties: smalti.client.v1.Change.$Shape): smalti.client.v1.Change & smalti.client.v1.Change.$Shape;
                 static create(properties?: smalti.client.v1.Change.$Properties): smalti.client.v1.Change;
-
-                /**
-                 * Encodes the specified Change message. Does not implicitly {@link smalti.client.v1.Change.verify|verify} messages.
-                 * @param message Change message or plain object to encode
-                 * @param [writer] Writer to encode to
-                 * @returns Writer
-                 */
-                static encode(message: smalti.client.v1.Change.$Properties, writer?: Writer): Writer;
-
-                /**
-                 * Decodes a Change message from the specified reader or buffer.
-                 * @param reader Reader or buffer to decode from
-                 * @param [length] Message length if known beforehand
-                 * @returns {smalti.client.v1.Change & smalti.client.v1.Change.$Shape} Change
-                 * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {Error} If required fields are missing
-                 */
-                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Change & smalti.client.v1.Change.$Shape;
             }
 
             namespace Change {
@@ -1304,3 +1070,55 @@ export namespace smalti {
         }
     }
 }
+
+export function encodeClientFrame(message: smalti.client.v1.ClientFrame.$Properties, writer?: Writer): Writer;
+
+export function decodeClientFrame(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape;
+
+export function encodeRequest(message: smalti.client.v1.Request.$Properties, writer?: Writer): Writer;
+
+export function decodeRequest(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Request & smalti.client.v1.Request.$Shape;
+
+export function encodeHello(message: smalti.client.v1.Hello.$Properties, writer?: Writer): Writer;
+
+export function decodeHello(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape;
+
+export function encodeWrite(message: smalti.client.v1.Write.$Properties, writer?: Writer): Writer;
+
+export function decodeWrite(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Write & smalti.client.v1.Write.$Shape;
+
+export function encodeRead(message: smalti.client.v1.Read.$Properties, writer?: Writer): Writer;
+
+export function decodeRead(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Read & smalti.client.v1.Read.$Shape;
+
+export function encodePublish(message: smalti.client.v1.Publish.$Properties, writer?: Writer): Writer;
+
+export function decodePublish(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape;
+
+export function encodeFollow(message: smalti.client.v1.Follow.$Properties, writer?: Writer): Writer;
+
+export function decodeFollow(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape;
+
+export function encodeNodeFrame(message: smalti.client.v1.NodeFrame.$Properties, writer?: Writer): Writer;
+
+export function decodeNodeFrame(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape;
+
+export function encodeReply(message: smalti.client.v1.Reply.$Properties, writer?: Writer): Writer;
+
+export function decodeReply(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape;
+
+export function encodeWelcome(message: smalti.client.v1.Welcome.$Properties, writer?: Writer): Writer;
+
+export function decodeWelcome(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape;
+
+export function encodeAnswer(message: smalti.client.v1.Answer.$Properties, writer?: Writer): Writer;
+
+export function decodeAnswer(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape;
+
+export function encodeFailure(message: smalti.client.v1.Failure.$Properties, writer?: Writer): Writer;
+
+export function decodeFailure(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape;
+
+export function encodeChange(message: smalti.client.v1.Change.$Properties, writer?: Writer): Writer;
+
+export function decodeChange(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Change & smalti.client.v1.Change.$Shape;

@@ -235,66 +235,6 @@ export const smalti = $root.smalti = (() => {
                     return new ClientFrame(properties);
                 };
 
-                ClientFrame.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.requests != null && message.requests.length)
-                        for (let i = 0; i < message.requests.length; ++i)
-                            $root.smalti.client.v1.Request.encode(message.requests[i], writer.uint32(10).fork(), _depth + 1).ldelim();
-                    return writer;
-                };
-
-                ClientFrame.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.ClientFrame();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 2)
-                                    break;
-                                if (!(message.requests && message.requests.length))
-                                    message.requests = [];
-                                message.requests.push($root.smalti.client.v1.Request.decode(reader, reader.size(), $undefined, _depth + 1));
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
-                };
-
                 return ClientFrame;
             })();
 
@@ -338,230 +278,6 @@ export const smalti = $root.smalti = (() => {
                     return new Request(properties);
                 };
 
-                Request.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
-                        writer.uint32(8).uint64(message.id);
-                    if (message.write != null && $Object.hasOwnProperty.call(message, "write"))
-                        $root.smalti.client.v1.Write.encode(message.write, writer.uint32(18).fork(), _depth + 1).ldelim();
-                    if (message.read != null && $Object.hasOwnProperty.call(message, "read"))
-                        $root.smalti.client.v1.Read.encode(message.read, writer.uint32(26).fork(), _depth + 1).ldelim();
-                    if (message.hello != null && $Object.hasOwnProperty.call(message, "hello"))
-                        $root.smalti.client.v1.Hello.encode(message.hello, writer.uint32(34).fork(), _depth + 1).ldelim();
-                    if (message.renew != null && $Object.hasOwnProperty.call(message, "renew"))
-                        writer.uint32(42).string(message.renew);
-                    if (message.openSession != null && $Object.hasOwnProperty.call(message, "openSession"))
-                        writer.uint32(48).bool(message.openSession);
-                    if (message.resumeSession != null && $Object.hasOwnProperty.call(message, "resumeSession"))
-                        writer.uint32(58).bytes(message.resumeSession);
-                    if (message.nextPages != null && $Object.hasOwnProperty.call(message, "nextPages"))
-                        writer.uint32(64).uint64(message.nextPages);
-                    if (message.holds != null && $Object.hasOwnProperty.call(message, "holds"))
-                        writer.uint32(74).bytes(message.holds);
-                    if (message.reach != null && $Object.hasOwnProperty.call(message, "reach"))
-                        writer.uint32(80).uint64(message.reach);
-                    if (message.observe != null && $Object.hasOwnProperty.call(message, "observe"))
-                        writer.uint32(90).bytes(message.observe);
-                    if (message.follow != null && $Object.hasOwnProperty.call(message, "follow"))
-                        $root.smalti.client.v1.Follow.encode(message.follow, writer.uint32(98).fork(), _depth + 1).ldelim();
-                    if (message.credit != null && $Object.hasOwnProperty.call(message, "credit"))
-                        writer.uint32(104).uint32(message.credit);
-                    if (message.cancel != null && $Object.hasOwnProperty.call(message, "cancel"))
-                        writer.uint32(112).bool(message.cancel);
-                    if (message.ping != null && $Object.hasOwnProperty.call(message, "ping"))
-                        writer.uint32(120).bool(message.ping);
-                    if (message.goodbye != null && $Object.hasOwnProperty.call(message, "goodbye"))
-                        writer.uint32(128).bool(message.goodbye);
-                    if (message.publish != null && $Object.hasOwnProperty.call(message, "publish"))
-                        $root.smalti.client.v1.Publish.encode(message.publish, writer.uint32(138).fork(), _depth + 1).ldelim();
-                    if (message.subscribe != null && $Object.hasOwnProperty.call(message, "subscribe"))
-                        writer.uint32(146).bytes(message.subscribe);
-                    if (message.keepOpen != null && $Object.hasOwnProperty.call(message, "keepOpen") && message.keepOpen !== false)
-                        writer.uint32(152).bool(message.keepOpen);
-                    return writer;
-                };
-
-                Request.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Request();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.id = value;
-                                else
-                                    delete message.id;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 2)
-                                    break;
-                                message.write = $root.smalti.client.v1.Write.decode(reader, reader.size(), $undefined, _depth + 1, message.write);
-                                message.body = "write";
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 2)
-                                    break;
-                                message.read = $root.smalti.client.v1.Read.decode(reader, reader.size(), $undefined, _depth + 1, message.read);
-                                message.body = "read";
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 2)
-                                    break;
-                                message.hello = $root.smalti.client.v1.Hello.decode(reader, reader.size(), $undefined, _depth + 1, message.hello);
-                                message.body = "hello";
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 2)
-                                    break;
-                                message.renew = reader.stringVerify();
-                                message.body = "renew";
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 0)
-                                    break;
-                                message.openSession = reader.bool();
-                                message.body = "openSession";
-                                continue;
-                            }
-                        case 7: {
-                                if (wireType !== 2)
-                                    break;
-                                message.resumeSession = reader.bytes();
-                                message.body = "resumeSession";
-                                continue;
-                            }
-                        case 8: {
-                                if (wireType !== 0)
-                                    break;
-                                message.nextPages = $uint64(reader);
-                                message.body = "nextPages";
-                                continue;
-                            }
-                        case 9: {
-                                if (wireType !== 2)
-                                    break;
-                                message.holds = reader.bytes();
-                                message.body = "holds";
-                                continue;
-                            }
-                        case 10: {
-                                if (wireType !== 0)
-                                    break;
-                                message.reach = $uint64(reader);
-                                message.body = "reach";
-                                continue;
-                            }
-                        case 11: {
-                                if (wireType !== 2)
-                                    break;
-                                message.observe = reader.bytes();
-                                message.body = "observe";
-                                continue;
-                            }
-                        case 12: {
-                                if (wireType !== 2)
-                                    break;
-                                message.follow = $root.smalti.client.v1.Follow.decode(reader, reader.size(), $undefined, _depth + 1, message.follow);
-                                message.body = "follow";
-                                continue;
-                            }
-                        case 13: {
-                                if (wireType !== 0)
-                                    break;
-                                message.credit = reader.uint32();
-                                message.body = "credit";
-                                continue;
-                            }
-                        case 14: {
-                                if (wireType !== 0)
-                                    break;
-                                message.cancel = reader.bool();
-                                message.body = "cancel";
-                                continue;
-                            }
-                        case 15: {
-                                if (wireType !== 0)
-                                    break;
-                                message.ping = reader.bool();
-                                message.body = "ping";
-                                continue;
-                            }
-                        case 16: {
-                                if (wireType !== 0)
-                                    break;
-                                message.goodbye = reader.bool();
-                                message.body = "goodbye";
-                                continue;
-                            }
-                        case 17: {
-                                if (wireType !== 2)
-                                    break;
-                                message.publish = $root.smalti.client.v1.Publish.decode(reader, reader.size(), $undefined, _depth + 1, message.publish);
-                                message.body = "publish";
-                                continue;
-                            }
-                        case 18: {
-                                if (wireType !== 2)
-                                    break;
-                                message.subscribe = reader.bytes();
-                                message.body = "subscribe";
-                                continue;
-                            }
-                        case 19: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.keepOpen = value;
-                                else
-                                    delete message.keepOpen;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
-                };
-
                 return Request;
             })();
 
@@ -584,132 +300,6 @@ export const smalti = $root.smalti = (() => {
 
                 Hello.create = function(properties) {
                     return new Hello(properties);
-                };
-
-                Hello.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.minVersion != null && $Object.hasOwnProperty.call(message, "minVersion") && message.minVersion !== 0)
-                        writer.uint32(8).uint32(message.minVersion);
-                    if (message.maxVersion != null && $Object.hasOwnProperty.call(message, "maxVersion") && message.maxVersion !== 0)
-                        writer.uint32(16).uint32(message.maxVersion);
-                    if (message.password != null && $Object.hasOwnProperty.call(message, "password") && message.password !== "")
-                        writer.uint32(26).string(message.password);
-                    if (message.ticket != null && $Object.hasOwnProperty.call(message, "ticket") && message.ticket !== "")
-                        writer.uint32(34).string(message.ticket);
-                    if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster") && message.cluster !== "")
-                        writer.uint32(42).string(message.cluster);
-                    if (message.seen != null && $Object.hasOwnProperty.call(message, "seen") && (typeof message.seen === "object" ? message.seen.low || message.seen.high : message.seen !== 0))
-                        writer.uint32(48).uint64(message.seen);
-                    if (message.machine != null && $Object.hasOwnProperty.call(message, "machine") && message.machine !== "")
-                        writer.uint32(58).string(message.machine);
-                    return writer;
-                };
-
-                Hello.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Hello();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.uint32())
-                                    message.minVersion = value;
-                                else
-                                    delete message.minVersion;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.uint32())
-                                    message.maxVersion = value;
-                                else
-                                    delete message.maxVersion;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.password = value;
-                                else
-                                    delete message.password;
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.ticket = value;
-                                else
-                                    delete message.ticket;
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.cluster = value;
-                                else
-                                    delete message.cluster;
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.seen = value;
-                                else
-                                    delete message.seen;
-                                continue;
-                            }
-                        case 7: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.machine = value;
-                                else
-                                    delete message.machine;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
                 };
 
                 return Hello;
@@ -742,130 +332,6 @@ export const smalti = $root.smalti = (() => {
 
                 Write.create = function(properties) {
                     return new Write(properties);
-                };
-
-                Write.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.sequence != null && $Object.hasOwnProperty.call(message, "sequence") && (typeof message.sequence === "object" ? message.sequence.low || message.sequence.high : message.sequence !== 0))
-                        writer.uint32(8).uint64(message.sequence);
-                    if (message.through != null && $Object.hasOwnProperty.call(message, "through") && (typeof message.through === "object" ? message.through.low || message.through.high : message.through !== 0))
-                        writer.uint32(16).uint64(message.through);
-                    if (message.first != null && $Object.hasOwnProperty.call(message, "first") && message.first !== false)
-                        writer.uint32(24).bool(message.first);
-                    if (message.command != null && $Object.hasOwnProperty.call(message, "command") && message.command.length)
-                        writer.uint32(34).bytes(message.command);
-                    if (message.fill != null && $Object.hasOwnProperty.call(message, "fill") && message.fill !== false)
-                        writer.uint32(40).bool(message.fill);
-                    if (message.given != null && $Object.hasOwnProperty.call(message, "given"))
-                        writer.uint32(50).bytes(message.given);
-                    if (message.sentAtIndex != null && $Object.hasOwnProperty.call(message, "sentAtIndex") && (typeof message.sentAtIndex === "object" ? message.sentAtIndex.low || message.sentAtIndex.high : message.sentAtIndex !== 0))
-                        writer.uint32(56).uint64(message.sentAtIndex);
-                    return writer;
-                };
-
-                Write.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Write();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.sequence = value;
-                                else
-                                    delete message.sequence;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.through = value;
-                                else
-                                    delete message.through;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.first = value;
-                                else
-                                    delete message.first;
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.bytes()).length)
-                                    message.command = value;
-                                else
-                                    delete message.command;
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.fill = value;
-                                else
-                                    delete message.fill;
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 2)
-                                    break;
-                                message.given = reader.bytes();
-                                message._given = "given";
-                                continue;
-                            }
-                        case 7: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.sentAtIndex = value;
-                                else
-                                    delete message.sentAtIndex;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
                 };
 
                 return Write;
@@ -905,117 +371,6 @@ export const smalti = $root.smalti = (() => {
                     return new Read(properties);
                 };
 
-                Read.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.query != null && $Object.hasOwnProperty.call(message, "query") && message.query.length)
-                        writer.uint32(10).bytes(message.query);
-                    if (message.weak != null && $Object.hasOwnProperty.call(message, "weak") && message.weak !== false)
-                        writer.uint32(16).bool(message.weak);
-                    if (message.maxAgeMs != null && $Object.hasOwnProperty.call(message, "maxAgeMs"))
-                        writer.uint32(25).double(message.maxAgeMs);
-                    if (message.conditions != null && $Object.hasOwnProperty.call(message, "conditions") && message.conditions !== false)
-                        writer.uint32(32).bool(message.conditions);
-                    if (message.paged != null && $Object.hasOwnProperty.call(message, "paged") && message.paged !== false)
-                        writer.uint32(40).bool(message.paged);
-                    if (message.given != null && $Object.hasOwnProperty.call(message, "given"))
-                        writer.uint32(50).bytes(message.given);
-                    return writer;
-                };
-
-                Read.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Read();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.bytes()).length)
-                                    message.query = value;
-                                else
-                                    delete message.query;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.weak = value;
-                                else
-                                    delete message.weak;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 1)
-                                    break;
-                                message.maxAgeMs = reader.double();
-                                message._maxAgeMs = "maxAgeMs";
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.conditions = value;
-                                else
-                                    delete message.conditions;
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.paged = value;
-                                else
-                                    delete message.paged;
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 2)
-                                    break;
-                                message.given = reader.bytes();
-                                message._given = "given";
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
-                };
-
                 return Read;
             })();
 
@@ -1033,77 +388,6 @@ export const smalti = $root.smalti = (() => {
 
                 Publish.create = function(properties) {
                     return new Publish(properties);
-                };
-
-                Publish.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic.length)
-                        writer.uint32(10).bytes(message.topic);
-                    if (message.payload != null && $Object.hasOwnProperty.call(message, "payload") && message.payload.length)
-                        writer.uint32(18).bytes(message.payload);
-                    return writer;
-                };
-
-                Publish.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Publish();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.bytes()).length)
-                                    message.topic = value;
-                                else
-                                    delete message.topic;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.bytes()).length)
-                                    message.payload = value;
-                                else
-                                    delete message.payload;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
                 };
 
                 return Publish;
@@ -1143,117 +427,6 @@ export const smalti = $root.smalti = (() => {
                     return new Follow(properties);
                 };
 
-                Follow.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.subject != null && $Object.hasOwnProperty.call(message, "subject") && message.subject.length)
-                        writer.uint32(10).bytes(message.subject);
-                    if (message.merges != null && $Object.hasOwnProperty.call(message, "merges") && message.merges !== false)
-                        writer.uint32(16).bool(message.merges);
-                    if (message.contentOnly != null && $Object.hasOwnProperty.call(message, "contentOnly") && message.contentOnly !== false)
-                        writer.uint32(24).bool(message.contentOnly);
-                    if (message.index != null && $Object.hasOwnProperty.call(message, "index"))
-                        writer.uint32(32).uint64(message.index);
-                    if (message.ordinal != null && $Object.hasOwnProperty.call(message, "ordinal"))
-                        writer.uint32(40).uint64(message.ordinal);
-                    if (message.credit != null && $Object.hasOwnProperty.call(message, "credit") && message.credit !== 0)
-                        writer.uint32(48).uint32(message.credit);
-                    return writer;
-                };
-
-                Follow.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Follow();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.bytes()).length)
-                                    message.subject = value;
-                                else
-                                    delete message.subject;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.merges = value;
-                                else
-                                    delete message.merges;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.contentOnly = value;
-                                else
-                                    delete message.contentOnly;
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 0)
-                                    break;
-                                message.index = $uint64(reader);
-                                message._index = "index";
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 0)
-                                    break;
-                                message.ordinal = $uint64(reader);
-                                message._ordinal = "ordinal";
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.uint32())
-                                    message.credit = value;
-                                else
-                                    delete message.credit;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
-                };
-
                 return Follow;
             })();
 
@@ -1280,159 +453,6 @@ export const smalti = $root.smalti = (() => {
 
                 NodeFrame.create = function(properties) {
                     return new NodeFrame(properties);
-                };
-
-                NodeFrame.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.replies != null && message.replies.length)
-                        for (let i = 0; i < message.replies.length; ++i)
-                            $root.smalti.client.v1.Reply.encode(message.replies[i], writer.uint32(10).fork(), _depth + 1).ldelim();
-                    if (message.applied != null && $Object.hasOwnProperty.call(message, "applied") && (typeof message.applied === "object" ? message.applied.low || message.applied.high : message.applied !== 0))
-                        writer.uint32(16).uint64(message.applied);
-                    if (message.time != null && $Object.hasOwnProperty.call(message, "time") && !$Object.is(message.time, 0))
-                        writer.uint32(25).double(message.time);
-                    if (message.online != null && $Object.hasOwnProperty.call(message, "online") && message.online !== false)
-                        writer.uint32(32).bool(message.online);
-                    if (message.caughtUp != null && message.caughtUp.length)
-                        writer.uint32(42).uint64s(message.caughtUp);
-                    if (message.leadMs != null && $Object.hasOwnProperty.call(message, "leadMs") && (typeof message.leadMs === "object" ? message.leadMs.low || message.leadMs.high : message.leadMs !== 0))
-                        writer.uint32(48).uint64(message.leadMs);
-                    if (message.machineVersion != null && $Object.hasOwnProperty.call(message, "machineVersion") && message.machineVersion !== 0)
-                        writer.uint32(56).uint32(message.machineVersion);
-                    if (message.diverged != null && $Object.hasOwnProperty.call(message, "diverged") && message.diverged !== false)
-                        writer.uint32(64).bool(message.diverged);
-                    if (message.stalled != null && $Object.hasOwnProperty.call(message, "stalled") && message.stalled !== false)
-                        writer.uint32(72).bool(message.stalled);
-                    return writer;
-                };
-
-                NodeFrame.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.NodeFrame();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 2)
-                                    break;
-                                if (!(message.replies && message.replies.length))
-                                    message.replies = [];
-                                message.replies.push($root.smalti.client.v1.Reply.decode(reader, reader.size(), $undefined, _depth + 1));
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.applied = value;
-                                else
-                                    delete message.applied;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 1)
-                                    break;
-                                if (!$Object.is(value = reader.double(), 0))
-                                    message.time = value;
-                                else
-                                    delete message.time;
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.online = value;
-                                else
-                                    delete message.online;
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType === 2) {
-                                    if (!(message.caughtUp && message.caughtUp.length))
-                                        message.caughtUp = [];
-                                    $uint64s(reader, message.caughtUp);
-                                    continue;
-                                }
-                                if (wireType !== 0)
-                                    break;
-                                if (!(message.caughtUp && message.caughtUp.length))
-                                    message.caughtUp = [];
-                                message.caughtUp.push($uint64(reader));
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.leadMs = value;
-                                else
-                                    delete message.leadMs;
-                                continue;
-                            }
-                        case 7: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.uint32())
-                                    message.machineVersion = value;
-                                else
-                                    delete message.machineVersion;
-                                continue;
-                            }
-                        case 8: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.diverged = value;
-                                else
-                                    delete message.diverged;
-                                continue;
-                            }
-                        case 9: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.stalled = value;
-                                else
-                                    delete message.stalled;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
                 };
 
                 return NodeFrame;
@@ -1470,160 +490,6 @@ export const smalti = $root.smalti = (() => {
                     return new Reply(properties);
                 };
 
-                Reply.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
-                        writer.uint32(8).uint64(message.id);
-                    if (message.answer != null && $Object.hasOwnProperty.call(message, "answer"))
-                        $root.smalti.client.v1.Answer.encode(message.answer, writer.uint32(18).fork(), _depth + 1).ldelim();
-                    if (message.failure != null && $Object.hasOwnProperty.call(message, "failure"))
-                        $root.smalti.client.v1.Failure.encode(message.failure, writer.uint32(26).fork(), _depth + 1).ldelim();
-                    if (message.welcome != null && $Object.hasOwnProperty.call(message, "welcome"))
-                        $root.smalti.client.v1.Welcome.encode(message.welcome, writer.uint32(34).fork(), _depth + 1).ldelim();
-                    if (message.change != null && $Object.hasOwnProperty.call(message, "change"))
-                        $root.smalti.client.v1.Change.encode(message.change, writer.uint32(42).fork(), _depth + 1).ldelim();
-                    if (message.content != null && $Object.hasOwnProperty.call(message, "content"))
-                        $root.smalti.client.v1.Answer.encode(message.content, writer.uint32(50).fork(), _depth + 1).ldelim();
-                    if (message.closing != null && $Object.hasOwnProperty.call(message, "closing"))
-                        $root.smalti.client.v1.Failure.encode(message.closing, writer.uint32(58).fork(), _depth + 1).ldelim();
-                    if (message.message != null && $Object.hasOwnProperty.call(message, "message"))
-                        writer.uint32(66).bytes(message.message);
-                    if (message.lagged != null && $Object.hasOwnProperty.call(message, "lagged"))
-                        writer.uint32(72).bool(message.lagged);
-                    if (message.origin != null && $Object.hasOwnProperty.call(message, "origin") && (typeof message.origin === "object" ? message.origin.low || message.origin.high : message.origin !== 0))
-                        writer.uint32(80).uint64(message.origin);
-                    if (message.number != null && $Object.hasOwnProperty.call(message, "number") && (typeof message.number === "object" ? message.number.low || message.number.high : message.number !== 0))
-                        writer.uint32(88).uint64(message.number);
-                    return writer;
-                };
-
-                Reply.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Reply();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.id = value;
-                                else
-                                    delete message.id;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 2)
-                                    break;
-                                message.answer = $root.smalti.client.v1.Answer.decode(reader, reader.size(), $undefined, _depth + 1, message.answer);
-                                message.body = "answer";
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 2)
-                                    break;
-                                message.failure = $root.smalti.client.v1.Failure.decode(reader, reader.size(), $undefined, _depth + 1, message.failure);
-                                message.body = "failure";
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 2)
-                                    break;
-                                message.welcome = $root.smalti.client.v1.Welcome.decode(reader, reader.size(), $undefined, _depth + 1, message.welcome);
-                                message.body = "welcome";
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 2)
-                                    break;
-                                message.change = $root.smalti.client.v1.Change.decode(reader, reader.size(), $undefined, _depth + 1, message.change);
-                                message.body = "change";
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 2)
-                                    break;
-                                message.content = $root.smalti.client.v1.Answer.decode(reader, reader.size(), $undefined, _depth + 1, message.content);
-                                message.body = "content";
-                                continue;
-                            }
-                        case 7: {
-                                if (wireType !== 2)
-                                    break;
-                                message.closing = $root.smalti.client.v1.Failure.decode(reader, reader.size(), $undefined, _depth + 1, message.closing);
-                                message.body = "closing";
-                                continue;
-                            }
-                        case 8: {
-                                if (wireType !== 2)
-                                    break;
-                                message.message = reader.bytes();
-                                message.body = "message";
-                                continue;
-                            }
-                        case 9: {
-                                if (wireType !== 0)
-                                    break;
-                                message.lagged = reader.bool();
-                                message.body = "lagged";
-                                continue;
-                            }
-                        case 10: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.origin = value;
-                                else
-                                    delete message.origin;
-                                continue;
-                            }
-                        case 11: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.number = value;
-                                else
-                                    delete message.number;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
-                };
-
                 return Reply;
             })();
 
@@ -1644,110 +510,6 @@ export const smalti = $root.smalti = (() => {
 
                 Welcome.create = function(properties) {
                     return new Welcome(properties);
-                };
-
-                Welcome.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== 0)
-                        writer.uint32(8).uint32(message.version);
-                    if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster") && message.cluster !== "")
-                        writer.uint32(18).string(message.cluster);
-                    if (message.maxCommandBytes != null && $Object.hasOwnProperty.call(message, "maxCommandBytes") && message.maxCommandBytes !== 0)
-                        writer.uint32(24).uint32(message.maxCommandBytes);
-                    if (message.expiresInMs != null && $Object.hasOwnProperty.call(message, "expiresInMs") && !$Object.is(message.expiresInMs, 0))
-                        writer.uint32(33).double(message.expiresInMs);
-                    if (message.principal != null && $Object.hasOwnProperty.call(message, "principal") && message.principal !== "")
-                        writer.uint32(42).string(message.principal);
-                    return writer;
-                };
-
-                Welcome.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Welcome();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.uint32())
-                                    message.version = value;
-                                else
-                                    delete message.version;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.cluster = value;
-                                else
-                                    delete message.cluster;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.uint32())
-                                    message.maxCommandBytes = value;
-                                else
-                                    delete message.maxCommandBytes;
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 1)
-                                    break;
-                                if (!$Object.is(value = reader.double(), 0))
-                                    message.expiresInMs = value;
-                                else
-                                    delete message.expiresInMs;
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.principal = value;
-                                else
-                                    delete message.principal;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
                 };
 
                 return Welcome;
@@ -1772,121 +534,6 @@ export const smalti = $root.smalti = (() => {
 
                 Answer.create = function(properties) {
                     return new Answer(properties);
-                };
-
-                Answer.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.results != null && message.results.length)
-                        for (let i = 0; i < message.results.length; ++i)
-                            writer.uint32(10).bytes(message.results[i]);
-                    if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
-                        writer.uint32(16).uint64(message.index);
-                    if (message.term != null && $Object.hasOwnProperty.call(message, "term") && (typeof message.term === "object" ? message.term.low || message.term.high : message.term !== 0))
-                        writer.uint32(24).uint64(message.term);
-                    if (message.conditions != null && $Object.hasOwnProperty.call(message, "conditions") && message.conditions.length)
-                        writer.uint32(34).bytes(message.conditions);
-                    if (message.more != null && $Object.hasOwnProperty.call(message, "more") && message.more !== false)
-                        writer.uint32(40).bool(message.more);
-                    if (message.receivers != null && $Object.hasOwnProperty.call(message, "receivers") && message.receivers !== 0)
-                        writer.uint32(48).uint32(message.receivers);
-                    return writer;
-                };
-
-                Answer.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Answer();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 2)
-                                    break;
-                                if (!(message.results && message.results.length))
-                                    message.results = [];
-                                message.results.push(reader.bytes());
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.index = value;
-                                else
-                                    delete message.index;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.term = value;
-                                else
-                                    delete message.term;
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.bytes()).length)
-                                    message.conditions = value;
-                                else
-                                    delete message.conditions;
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.more = value;
-                                else
-                                    delete message.more;
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.uint32())
-                                    message.receivers = value;
-                                else
-                                    delete message.receivers;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
                 };
 
                 return Answer;
@@ -1919,130 +566,6 @@ export const smalti = $root.smalti = (() => {
 
                 Failure.create = function(properties) {
                     return new Failure(properties);
-                };
-
-                Failure.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.code != null && $Object.hasOwnProperty.call(message, "code") && message.code !== "")
-                        writer.uint32(10).string(message.code);
-                    if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
-                        writer.uint32(18).string(message.message);
-                    if (message.outcome != null && $Object.hasOwnProperty.call(message, "outcome") && message.outcome !== "")
-                        writer.uint32(26).string(message.outcome);
-                    if (message.retryable != null && $Object.hasOwnProperty.call(message, "retryable") && message.retryable !== false)
-                        writer.uint32(32).bool(message.retryable);
-                    if (message.details != null && $Object.hasOwnProperty.call(message, "details") && message.details !== "")
-                        writer.uint32(42).string(message.details);
-                    if (message.reason != null && $Object.hasOwnProperty.call(message, "reason"))
-                        writer.uint32(50).string(message.reason);
-                    if (message.isOpen != null && $Object.hasOwnProperty.call(message, "isOpen") && message.isOpen !== false)
-                        writer.uint32(56).bool(message.isOpen);
-                    return writer;
-                };
-
-                Failure.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Failure();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.code = value;
-                                else
-                                    delete message.code;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.message = value;
-                                else
-                                    delete message.message;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.outcome = value;
-                                else
-                                    delete message.outcome;
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.retryable = value;
-                                else
-                                    delete message.retryable;
-                                continue;
-                            }
-                        case 5: {
-                                if (wireType !== 2)
-                                    break;
-                                if ((value = reader.stringVerify()).length)
-                                    message.details = value;
-                                else
-                                    delete message.details;
-                                continue;
-                            }
-                        case 6: {
-                                if (wireType !== 2)
-                                    break;
-                                message.reason = reader.stringVerify();
-                                message._reason = "reason";
-                                continue;
-                            }
-                        case 7: {
-                                if (wireType !== 0)
-                                    break;
-                                if (value = reader.bool())
-                                    message.isOpen = value;
-                                else
-                                    delete message.isOpen;
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
                 };
 
                 return Failure;
@@ -2080,95 +603,6 @@ export const smalti = $root.smalti = (() => {
                     return new Change(properties);
                 };
 
-                Change.encode = function (message, writer, _depth) {
-                    if (!writer)
-                        writer = $Writer.create();
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $util.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
-                        writer.uint32(8).uint64(message.index);
-                    if (message.ordinal != null && $Object.hasOwnProperty.call(message, "ordinal") && (typeof message.ordinal === "object" ? message.ordinal.low || message.ordinal.high : message.ordinal !== 0))
-                        writer.uint32(16).uint64(message.ordinal);
-                    if (message.member != null && $Object.hasOwnProperty.call(message, "member"))
-                        writer.uint32(26).bytes(message.member);
-                    if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
-                        writer.uint32(34).bytes(message.value);
-                    return writer;
-                };
-
-                Change.decode = function (reader, length, _end, _depth, _target) {
-                    if (!(reader instanceof $Reader))
-                        reader = $Reader.create(reader);
-                    if (_depth === $undefined)
-                        _depth = 0;
-                    if (_depth > $Reader.recursionLimit)
-                        throw $Error("max depth exceeded");
-                    let end, message, value;
-                    if (length === $undefined)
-                        end = reader.len;
-                    else {
-                        end = reader.pos + length;
-                        if (end > reader.len)
-                            throw $RangeError("index out of range");
-                        length = reader.len;
-                        reader.len = end;
-                    }
-                    message = _target || new $root.smalti.client.v1.Change();
-                    while (reader.pos < end) {
-                        let tag = reader.tag();
-                        if (tag === _end) {
-                            _end = $undefined;
-                            break;
-                        }
-                        let wireType = tag & 7;
-                        switch (tag >>>= 3) {
-                        case 1: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.index = value;
-                                else
-                                    delete message.index;
-                                continue;
-                            }
-                        case 2: {
-                                if (wireType !== 0)
-                                    break;
-                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
-                                    message.ordinal = value;
-                                else
-                                    delete message.ordinal;
-                                continue;
-                            }
-                        case 3: {
-                                if (wireType !== 2)
-                                    break;
-                                message.member = reader.bytes();
-                                message._member = "member";
-                                continue;
-                            }
-                        case 4: {
-                                if (wireType !== 2)
-                                    break;
-                                message.value = reader.bytes();
-                                message._value = "value";
-                                continue;
-                            }
-                        }
-                        reader.skipType(wireType, _depth, tag);
-                    }
-                    if (length !== $undefined) {
-                        if (reader.pos !== end)
-                            throw $RangeError("index out of range");
-                        reader.len = length;
-                    }
-                    if (_end !== $undefined)
-                        throw $Error("missing end group");
-                    return message;
-                };
-
                 return Change;
             })();
 
@@ -2191,4 +625,1570 @@ function $oneOfSetter(fields) {
   return function (name) {
     for (const field of $Object.keys(this)) if (field !== name && fields.includes(field)) delete this[field];
   };
+}
+
+export function encodeClientFrame(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.requests != null && message.requests.length)
+        for (let i = 0; i < message.requests.length; ++i)
+            encodeRequest(message.requests[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+    return writer;
+}
+
+export function decodeClientFrame(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.ClientFrame();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 2)
+                    break;
+                if (!(message.requests && message.requests.length))
+                    message.requests = [];
+                message.requests.push(decodeRequest(reader, reader.size(), $undefined, _depth + 1));
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeRequest(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
+        writer.uint32(8).uint64(message.id);
+    if (message.write != null && $Object.hasOwnProperty.call(message, "write"))
+        encodeWrite(message.write, writer.uint32(18).fork(), _depth + 1).ldelim();
+    if (message.read != null && $Object.hasOwnProperty.call(message, "read"))
+        encodeRead(message.read, writer.uint32(26).fork(), _depth + 1).ldelim();
+    if (message.hello != null && $Object.hasOwnProperty.call(message, "hello"))
+        encodeHello(message.hello, writer.uint32(34).fork(), _depth + 1).ldelim();
+    if (message.renew != null && $Object.hasOwnProperty.call(message, "renew"))
+        writer.uint32(42).string(message.renew);
+    if (message.openSession != null && $Object.hasOwnProperty.call(message, "openSession"))
+        writer.uint32(48).bool(message.openSession);
+    if (message.resumeSession != null && $Object.hasOwnProperty.call(message, "resumeSession"))
+        writer.uint32(58).bytes(message.resumeSession);
+    if (message.nextPages != null && $Object.hasOwnProperty.call(message, "nextPages"))
+        writer.uint32(64).uint64(message.nextPages);
+    if (message.holds != null && $Object.hasOwnProperty.call(message, "holds"))
+        writer.uint32(74).bytes(message.holds);
+    if (message.reach != null && $Object.hasOwnProperty.call(message, "reach"))
+        writer.uint32(80).uint64(message.reach);
+    if (message.observe != null && $Object.hasOwnProperty.call(message, "observe"))
+        writer.uint32(90).bytes(message.observe);
+    if (message.follow != null && $Object.hasOwnProperty.call(message, "follow"))
+        encodeFollow(message.follow, writer.uint32(98).fork(), _depth + 1).ldelim();
+    if (message.credit != null && $Object.hasOwnProperty.call(message, "credit"))
+        writer.uint32(104).uint32(message.credit);
+    if (message.cancel != null && $Object.hasOwnProperty.call(message, "cancel"))
+        writer.uint32(112).bool(message.cancel);
+    if (message.ping != null && $Object.hasOwnProperty.call(message, "ping"))
+        writer.uint32(120).bool(message.ping);
+    if (message.goodbye != null && $Object.hasOwnProperty.call(message, "goodbye"))
+        writer.uint32(128).bool(message.goodbye);
+    if (message.publish != null && $Object.hasOwnProperty.call(message, "publish"))
+        encodePublish(message.publish, writer.uint32(138).fork(), _depth + 1).ldelim();
+    if (message.subscribe != null && $Object.hasOwnProperty.call(message, "subscribe"))
+        writer.uint32(146).bytes(message.subscribe);
+    if (message.keepOpen != null && $Object.hasOwnProperty.call(message, "keepOpen") && message.keepOpen !== false)
+        writer.uint32(152).bool(message.keepOpen);
+    return writer;
+}
+
+export function decodeRequest(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Request();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.id = value;
+                else
+                    delete message.id;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 2)
+                    break;
+                message.write = decodeWrite(reader, reader.size(), $undefined, _depth + 1, message.write);
+                message.body = "write";
+                continue;
+            }
+        case 3: {
+                if (wireType !== 2)
+                    break;
+                message.read = decodeRead(reader, reader.size(), $undefined, _depth + 1, message.read);
+                message.body = "read";
+                continue;
+            }
+        case 4: {
+                if (wireType !== 2)
+                    break;
+                message.hello = decodeHello(reader, reader.size(), $undefined, _depth + 1, message.hello);
+                message.body = "hello";
+                continue;
+            }
+        case 5: {
+                if (wireType !== 2)
+                    break;
+                message.renew = reader.stringVerify();
+                message.body = "renew";
+                continue;
+            }
+        case 6: {
+                if (wireType !== 0)
+                    break;
+                message.openSession = reader.bool();
+                message.body = "openSession";
+                continue;
+            }
+        case 7: {
+                if (wireType !== 2)
+                    break;
+                message.resumeSession = reader.bytes();
+                message.body = "resumeSession";
+                continue;
+            }
+        case 8: {
+                if (wireType !== 0)
+                    break;
+                message.nextPages = $uint64(reader);
+                message.body = "nextPages";
+                continue;
+            }
+        case 9: {
+                if (wireType !== 2)
+                    break;
+                message.holds = reader.bytes();
+                message.body = "holds";
+                continue;
+            }
+        case 10: {
+                if (wireType !== 0)
+                    break;
+                message.reach = $uint64(reader);
+                message.body = "reach";
+                continue;
+            }
+        case 11: {
+                if (wireType !== 2)
+                    break;
+                message.observe = reader.bytes();
+                message.body = "observe";
+                continue;
+            }
+        case 12: {
+                if (wireType !== 2)
+                    break;
+                message.follow = decodeFollow(reader, reader.size(), $undefined, _depth + 1, message.follow);
+                message.body = "follow";
+                continue;
+            }
+        case 13: {
+                if (wireType !== 0)
+                    break;
+                message.credit = reader.uint32();
+                message.body = "credit";
+                continue;
+            }
+        case 14: {
+                if (wireType !== 0)
+                    break;
+                message.cancel = reader.bool();
+                message.body = "cancel";
+                continue;
+            }
+        case 15: {
+                if (wireType !== 0)
+                    break;
+                message.ping = reader.bool();
+                message.body = "ping";
+                continue;
+            }
+        case 16: {
+                if (wireType !== 0)
+                    break;
+                message.goodbye = reader.bool();
+                message.body = "goodbye";
+                continue;
+            }
+        case 17: {
+                if (wireType !== 2)
+                    break;
+                message.publish = decodePublish(reader, reader.size(), $undefined, _depth + 1, message.publish);
+                message.body = "publish";
+                continue;
+            }
+        case 18: {
+                if (wireType !== 2)
+                    break;
+                message.subscribe = reader.bytes();
+                message.body = "subscribe";
+                continue;
+            }
+        case 19: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.keepOpen = value;
+                else
+                    delete message.keepOpen;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeHello(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.minVersion != null && $Object.hasOwnProperty.call(message, "minVersion") && message.minVersion !== 0)
+        writer.uint32(8).uint32(message.minVersion);
+    if (message.maxVersion != null && $Object.hasOwnProperty.call(message, "maxVersion") && message.maxVersion !== 0)
+        writer.uint32(16).uint32(message.maxVersion);
+    if (message.password != null && $Object.hasOwnProperty.call(message, "password") && message.password !== "")
+        writer.uint32(26).string(message.password);
+    if (message.ticket != null && $Object.hasOwnProperty.call(message, "ticket") && message.ticket !== "")
+        writer.uint32(34).string(message.ticket);
+    if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster") && message.cluster !== "")
+        writer.uint32(42).string(message.cluster);
+    if (message.seen != null && $Object.hasOwnProperty.call(message, "seen") && (typeof message.seen === "object" ? message.seen.low || message.seen.high : message.seen !== 0))
+        writer.uint32(48).uint64(message.seen);
+    if (message.machine != null && $Object.hasOwnProperty.call(message, "machine") && message.machine !== "")
+        writer.uint32(58).string(message.machine);
+    return writer;
+}
+
+export function decodeHello(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Hello();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.uint32())
+                    message.minVersion = value;
+                else
+                    delete message.minVersion;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.uint32())
+                    message.maxVersion = value;
+                else
+                    delete message.maxVersion;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.password = value;
+                else
+                    delete message.password;
+                continue;
+            }
+        case 4: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.ticket = value;
+                else
+                    delete message.ticket;
+                continue;
+            }
+        case 5: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.cluster = value;
+                else
+                    delete message.cluster;
+                continue;
+            }
+        case 6: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.seen = value;
+                else
+                    delete message.seen;
+                continue;
+            }
+        case 7: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.machine = value;
+                else
+                    delete message.machine;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeWrite(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.sequence != null && $Object.hasOwnProperty.call(message, "sequence") && (typeof message.sequence === "object" ? message.sequence.low || message.sequence.high : message.sequence !== 0))
+        writer.uint32(8).uint64(message.sequence);
+    if (message.through != null && $Object.hasOwnProperty.call(message, "through") && (typeof message.through === "object" ? message.through.low || message.through.high : message.through !== 0))
+        writer.uint32(16).uint64(message.through);
+    if (message.first != null && $Object.hasOwnProperty.call(message, "first") && message.first !== false)
+        writer.uint32(24).bool(message.first);
+    if (message.command != null && $Object.hasOwnProperty.call(message, "command") && message.command.length)
+        writer.uint32(34).bytes(message.command);
+    if (message.fill != null && $Object.hasOwnProperty.call(message, "fill") && message.fill !== false)
+        writer.uint32(40).bool(message.fill);
+    if (message.given != null && $Object.hasOwnProperty.call(message, "given"))
+        writer.uint32(50).bytes(message.given);
+    if (message.sentAtIndex != null && $Object.hasOwnProperty.call(message, "sentAtIndex") && (typeof message.sentAtIndex === "object" ? message.sentAtIndex.low || message.sentAtIndex.high : message.sentAtIndex !== 0))
+        writer.uint32(56).uint64(message.sentAtIndex);
+    return writer;
+}
+
+export function decodeWrite(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Write();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.sequence = value;
+                else
+                    delete message.sequence;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.through = value;
+                else
+                    delete message.through;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.first = value;
+                else
+                    delete message.first;
+                continue;
+            }
+        case 4: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.bytes()).length)
+                    message.command = value;
+                else
+                    delete message.command;
+                continue;
+            }
+        case 5: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.fill = value;
+                else
+                    delete message.fill;
+                continue;
+            }
+        case 6: {
+                if (wireType !== 2)
+                    break;
+                message.given = reader.bytes();
+                message._given = "given";
+                continue;
+            }
+        case 7: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.sentAtIndex = value;
+                else
+                    delete message.sentAtIndex;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeRead(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.query != null && $Object.hasOwnProperty.call(message, "query") && message.query.length)
+        writer.uint32(10).bytes(message.query);
+    if (message.weak != null && $Object.hasOwnProperty.call(message, "weak") && message.weak !== false)
+        writer.uint32(16).bool(message.weak);
+    if (message.maxAgeMs != null && $Object.hasOwnProperty.call(message, "maxAgeMs"))
+        writer.uint32(25).double(message.maxAgeMs);
+    if (message.conditions != null && $Object.hasOwnProperty.call(message, "conditions") && message.conditions !== false)
+        writer.uint32(32).bool(message.conditions);
+    if (message.paged != null && $Object.hasOwnProperty.call(message, "paged") && message.paged !== false)
+        writer.uint32(40).bool(message.paged);
+    if (message.given != null && $Object.hasOwnProperty.call(message, "given"))
+        writer.uint32(50).bytes(message.given);
+    return writer;
+}
+
+export function decodeRead(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Read();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.bytes()).length)
+                    message.query = value;
+                else
+                    delete message.query;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.weak = value;
+                else
+                    delete message.weak;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 1)
+                    break;
+                message.maxAgeMs = reader.double();
+                message._maxAgeMs = "maxAgeMs";
+                continue;
+            }
+        case 4: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.conditions = value;
+                else
+                    delete message.conditions;
+                continue;
+            }
+        case 5: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.paged = value;
+                else
+                    delete message.paged;
+                continue;
+            }
+        case 6: {
+                if (wireType !== 2)
+                    break;
+                message.given = reader.bytes();
+                message._given = "given";
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodePublish(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic.length)
+        writer.uint32(10).bytes(message.topic);
+    if (message.payload != null && $Object.hasOwnProperty.call(message, "payload") && message.payload.length)
+        writer.uint32(18).bytes(message.payload);
+    return writer;
+}
+
+export function decodePublish(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Publish();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.bytes()).length)
+                    message.topic = value;
+                else
+                    delete message.topic;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.bytes()).length)
+                    message.payload = value;
+                else
+                    delete message.payload;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeFollow(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.subject != null && $Object.hasOwnProperty.call(message, "subject") && message.subject.length)
+        writer.uint32(10).bytes(message.subject);
+    if (message.merges != null && $Object.hasOwnProperty.call(message, "merges") && message.merges !== false)
+        writer.uint32(16).bool(message.merges);
+    if (message.contentOnly != null && $Object.hasOwnProperty.call(message, "contentOnly") && message.contentOnly !== false)
+        writer.uint32(24).bool(message.contentOnly);
+    if (message.index != null && $Object.hasOwnProperty.call(message, "index"))
+        writer.uint32(32).uint64(message.index);
+    if (message.ordinal != null && $Object.hasOwnProperty.call(message, "ordinal"))
+        writer.uint32(40).uint64(message.ordinal);
+    if (message.credit != null && $Object.hasOwnProperty.call(message, "credit") && message.credit !== 0)
+        writer.uint32(48).uint32(message.credit);
+    return writer;
+}
+
+export function decodeFollow(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Follow();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.bytes()).length)
+                    message.subject = value;
+                else
+                    delete message.subject;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.merges = value;
+                else
+                    delete message.merges;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.contentOnly = value;
+                else
+                    delete message.contentOnly;
+                continue;
+            }
+        case 4: {
+                if (wireType !== 0)
+                    break;
+                message.index = $uint64(reader);
+                message._index = "index";
+                continue;
+            }
+        case 5: {
+                if (wireType !== 0)
+                    break;
+                message.ordinal = $uint64(reader);
+                message._ordinal = "ordinal";
+                continue;
+            }
+        case 6: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.uint32())
+                    message.credit = value;
+                else
+                    delete message.credit;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeNodeFrame(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.replies != null && message.replies.length)
+        for (let i = 0; i < message.replies.length; ++i)
+            encodeReply(message.replies[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+    if (message.applied != null && $Object.hasOwnProperty.call(message, "applied") && (typeof message.applied === "object" ? message.applied.low || message.applied.high : message.applied !== 0))
+        writer.uint32(16).uint64(message.applied);
+    if (message.time != null && $Object.hasOwnProperty.call(message, "time") && !$Object.is(message.time, 0))
+        writer.uint32(25).double(message.time);
+    if (message.online != null && $Object.hasOwnProperty.call(message, "online") && message.online !== false)
+        writer.uint32(32).bool(message.online);
+    if (message.caughtUp != null && message.caughtUp.length)
+        writer.uint32(42).uint64s(message.caughtUp);
+    if (message.leadMs != null && $Object.hasOwnProperty.call(message, "leadMs") && (typeof message.leadMs === "object" ? message.leadMs.low || message.leadMs.high : message.leadMs !== 0))
+        writer.uint32(48).uint64(message.leadMs);
+    if (message.machineVersion != null && $Object.hasOwnProperty.call(message, "machineVersion") && message.machineVersion !== 0)
+        writer.uint32(56).uint32(message.machineVersion);
+    if (message.diverged != null && $Object.hasOwnProperty.call(message, "diverged") && message.diverged !== false)
+        writer.uint32(64).bool(message.diverged);
+    if (message.stalled != null && $Object.hasOwnProperty.call(message, "stalled") && message.stalled !== false)
+        writer.uint32(72).bool(message.stalled);
+    return writer;
+}
+
+export function decodeNodeFrame(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.NodeFrame();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 2)
+                    break;
+                if (!(message.replies && message.replies.length))
+                    message.replies = [];
+                message.replies.push(decodeReply(reader, reader.size(), $undefined, _depth + 1));
+                continue;
+            }
+        case 2: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.applied = value;
+                else
+                    delete message.applied;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 1)
+                    break;
+                if (!$Object.is(value = reader.double(), 0))
+                    message.time = value;
+                else
+                    delete message.time;
+                continue;
+            }
+        case 4: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.online = value;
+                else
+                    delete message.online;
+                continue;
+            }
+        case 5: {
+                if (wireType === 2) {
+                    if (!(message.caughtUp && message.caughtUp.length))
+                        message.caughtUp = [];
+                    $uint64s(reader, message.caughtUp);
+                    continue;
+                }
+                if (wireType !== 0)
+                    break;
+                if (!(message.caughtUp && message.caughtUp.length))
+                    message.caughtUp = [];
+                message.caughtUp.push($uint64(reader));
+                continue;
+            }
+        case 6: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.leadMs = value;
+                else
+                    delete message.leadMs;
+                continue;
+            }
+        case 7: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.uint32())
+                    message.machineVersion = value;
+                else
+                    delete message.machineVersion;
+                continue;
+            }
+        case 8: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.diverged = value;
+                else
+                    delete message.diverged;
+                continue;
+            }
+        case 9: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.stalled = value;
+                else
+                    delete message.stalled;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeReply(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
+        writer.uint32(8).uint64(message.id);
+    if (message.answer != null && $Object.hasOwnProperty.call(message, "answer"))
+        encodeAnswer(message.answer, writer.uint32(18).fork(), _depth + 1).ldelim();
+    if (message.failure != null && $Object.hasOwnProperty.call(message, "failure"))
+        encodeFailure(message.failure, writer.uint32(26).fork(), _depth + 1).ldelim();
+    if (message.welcome != null && $Object.hasOwnProperty.call(message, "welcome"))
+        encodeWelcome(message.welcome, writer.uint32(34).fork(), _depth + 1).ldelim();
+    if (message.change != null && $Object.hasOwnProperty.call(message, "change"))
+        encodeChange(message.change, writer.uint32(42).fork(), _depth + 1).ldelim();
+    if (message.content != null && $Object.hasOwnProperty.call(message, "content"))
+        encodeAnswer(message.content, writer.uint32(50).fork(), _depth + 1).ldelim();
+    if (message.closing != null && $Object.hasOwnProperty.call(message, "closing"))
+        encodeFailure(message.closing, writer.uint32(58).fork(), _depth + 1).ldelim();
+    if (message.message != null && $Object.hasOwnProperty.call(message, "message"))
+        writer.uint32(66).bytes(message.message);
+    if (message.lagged != null && $Object.hasOwnProperty.call(message, "lagged"))
+        writer.uint32(72).bool(message.lagged);
+    if (message.origin != null && $Object.hasOwnProperty.call(message, "origin") && (typeof message.origin === "object" ? message.origin.low || message.origin.high : message.origin !== 0))
+        writer.uint32(80).uint64(message.origin);
+    if (message.number != null && $Object.hasOwnProperty.call(message, "number") && (typeof message.number === "object" ? message.number.low || message.number.high : message.number !== 0))
+        writer.uint32(88).uint64(message.number);
+    return writer;
+}
+
+export function decodeReply(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Reply();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.id = value;
+                else
+                    delete message.id;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 2)
+                    break;
+                message.answer = decodeAnswer(reader, reader.size(), $undefined, _depth + 1, message.answer);
+                message.body = "answer";
+                continue;
+            }
+        case 3: {
+                if (wireType !== 2)
+                    break;
+                message.failure = decodeFailure(reader, reader.size(), $undefined, _depth + 1, message.failure);
+                message.body = "failure";
+                continue;
+            }
+        case 4: {
+                if (wireType !== 2)
+                    break;
+                message.welcome = decodeWelcome(reader, reader.size(), $undefined, _depth + 1, message.welcome);
+                message.body = "welcome";
+                continue;
+            }
+        case 5: {
+                if (wireType !== 2)
+                    break;
+                message.change = decodeChange(reader, reader.size(), $undefined, _depth + 1, message.change);
+                message.body = "change";
+                continue;
+            }
+        case 6: {
+                if (wireType !== 2)
+                    break;
+                message.content = decodeAnswer(reader, reader.size(), $undefined, _depth + 1, message.content);
+                message.body = "content";
+                continue;
+            }
+        case 7: {
+                if (wireType !== 2)
+                    break;
+                message.closing = decodeFailure(reader, reader.size(), $undefined, _depth + 1, message.closing);
+                message.body = "closing";
+                continue;
+            }
+        case 8: {
+                if (wireType !== 2)
+                    break;
+                message.message = reader.bytes();
+                message.body = "message";
+                continue;
+            }
+        case 9: {
+                if (wireType !== 0)
+                    break;
+                message.lagged = reader.bool();
+                message.body = "lagged";
+                continue;
+            }
+        case 10: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.origin = value;
+                else
+                    delete message.origin;
+                continue;
+            }
+        case 11: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.number = value;
+                else
+                    delete message.number;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeWelcome(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== 0)
+        writer.uint32(8).uint32(message.version);
+    if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster") && message.cluster !== "")
+        writer.uint32(18).string(message.cluster);
+    if (message.maxCommandBytes != null && $Object.hasOwnProperty.call(message, "maxCommandBytes") && message.maxCommandBytes !== 0)
+        writer.uint32(24).uint32(message.maxCommandBytes);
+    if (message.expiresInMs != null && $Object.hasOwnProperty.call(message, "expiresInMs") && !$Object.is(message.expiresInMs, 0))
+        writer.uint32(33).double(message.expiresInMs);
+    if (message.principal != null && $Object.hasOwnProperty.call(message, "principal") && message.principal !== "")
+        writer.uint32(42).string(message.principal);
+    return writer;
+}
+
+export function decodeWelcome(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Welcome();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.uint32())
+                    message.version = value;
+                else
+                    delete message.version;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.cluster = value;
+                else
+                    delete message.cluster;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.uint32())
+                    message.maxCommandBytes = value;
+                else
+                    delete message.maxCommandBytes;
+                continue;
+            }
+        case 4: {
+                if (wireType !== 1)
+                    break;
+                if (!$Object.is(value = reader.double(), 0))
+                    message.expiresInMs = value;
+                else
+                    delete message.expiresInMs;
+                continue;
+            }
+        case 5: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.principal = value;
+                else
+                    delete message.principal;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeAnswer(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.results != null && message.results.length)
+        for (let i = 0; i < message.results.length; ++i)
+            writer.uint32(10).bytes(message.results[i]);
+    if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
+        writer.uint32(16).uint64(message.index);
+    if (message.term != null && $Object.hasOwnProperty.call(message, "term") && (typeof message.term === "object" ? message.term.low || message.term.high : message.term !== 0))
+        writer.uint32(24).uint64(message.term);
+    if (message.conditions != null && $Object.hasOwnProperty.call(message, "conditions") && message.conditions.length)
+        writer.uint32(34).bytes(message.conditions);
+    if (message.more != null && $Object.hasOwnProperty.call(message, "more") && message.more !== false)
+        writer.uint32(40).bool(message.more);
+    if (message.receivers != null && $Object.hasOwnProperty.call(message, "receivers") && message.receivers !== 0)
+        writer.uint32(48).uint32(message.receivers);
+    return writer;
+}
+
+export function decodeAnswer(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Answer();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 2)
+                    break;
+                if (!(message.results && message.results.length))
+                    message.results = [];
+                message.results.push(reader.bytes());
+                continue;
+            }
+        case 2: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.index = value;
+                else
+                    delete message.index;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.term = value;
+                else
+                    delete message.term;
+                continue;
+            }
+        case 4: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.bytes()).length)
+                    message.conditions = value;
+                else
+                    delete message.conditions;
+                continue;
+            }
+        case 5: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.more = value;
+                else
+                    delete message.more;
+                continue;
+            }
+        case 6: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.uint32())
+                    message.receivers = value;
+                else
+                    delete message.receivers;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeFailure(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.code != null && $Object.hasOwnProperty.call(message, "code") && message.code !== "")
+        writer.uint32(10).string(message.code);
+    if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
+        writer.uint32(18).string(message.message);
+    if (message.outcome != null && $Object.hasOwnProperty.call(message, "outcome") && message.outcome !== "")
+        writer.uint32(26).string(message.outcome);
+    if (message.retryable != null && $Object.hasOwnProperty.call(message, "retryable") && message.retryable !== false)
+        writer.uint32(32).bool(message.retryable);
+    if (message.details != null && $Object.hasOwnProperty.call(message, "details") && message.details !== "")
+        writer.uint32(42).string(message.details);
+    if (message.reason != null && $Object.hasOwnProperty.call(message, "reason"))
+        writer.uint32(50).string(message.reason);
+    if (message.isOpen != null && $Object.hasOwnProperty.call(message, "isOpen") && message.isOpen !== false)
+        writer.uint32(56).bool(message.isOpen);
+    return writer;
+}
+
+export function decodeFailure(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Failure();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.code = value;
+                else
+                    delete message.code;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.message = value;
+                else
+                    delete message.message;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.outcome = value;
+                else
+                    delete message.outcome;
+                continue;
+            }
+        case 4: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.retryable = value;
+                else
+                    delete message.retryable;
+                continue;
+            }
+        case 5: {
+                if (wireType !== 2)
+                    break;
+                if ((value = reader.stringVerify()).length)
+                    message.details = value;
+                else
+                    delete message.details;
+                continue;
+            }
+        case 6: {
+                if (wireType !== 2)
+                    break;
+                message.reason = reader.stringVerify();
+                message._reason = "reason";
+                continue;
+            }
+        case 7: {
+                if (wireType !== 0)
+                    break;
+                if (value = reader.bool())
+                    message.isOpen = value;
+                else
+                    delete message.isOpen;
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
+}
+
+export function encodeChange(message, writer, _depth) {
+    if (!writer)
+        writer = $Writer.create();
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $util.recursionLimit)
+        throw $Error("max depth exceeded");
+    if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
+        writer.uint32(8).uint64(message.index);
+    if (message.ordinal != null && $Object.hasOwnProperty.call(message, "ordinal") && (typeof message.ordinal === "object" ? message.ordinal.low || message.ordinal.high : message.ordinal !== 0))
+        writer.uint32(16).uint64(message.ordinal);
+    if (message.member != null && $Object.hasOwnProperty.call(message, "member"))
+        writer.uint32(26).bytes(message.member);
+    if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+        writer.uint32(34).bytes(message.value);
+    return writer;
+}
+
+export function decodeChange(reader, length, _end, _depth, _target) {
+    if (!(reader instanceof $Reader))
+        reader = $Reader.create(reader);
+    if (_depth === $undefined)
+        _depth = 0;
+    if (_depth > $Reader.recursionLimit)
+        throw $Error("max depth exceeded");
+    let end, message, value;
+    if (length === $undefined)
+        end = reader.len;
+    else {
+        end = reader.pos + length;
+        if (end > reader.len)
+            throw $RangeError("index out of range");
+        length = reader.len;
+        reader.len = end;
+    }
+    message = _target || new $root.smalti.client.v1.Change();
+    while (reader.pos < end) {
+        let tag = reader.tag();
+        if (tag === _end) {
+            _end = $undefined;
+            break;
+        }
+        let wireType = tag & 7;
+        switch (tag >>>= 3) {
+        case 1: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.index = value;
+                else
+                    delete message.index;
+                continue;
+            }
+        case 2: {
+                if (wireType !== 0)
+                    break;
+                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                    message.ordinal = value;
+                else
+                    delete message.ordinal;
+                continue;
+            }
+        case 3: {
+                if (wireType !== 2)
+                    break;
+                message.member = reader.bytes();
+                message._member = "member";
+                continue;
+            }
+        case 4: {
+                if (wireType !== 2)
+                    break;
+                message.value = reader.bytes();
+                message._value = "value";
+                continue;
+            }
+        }
+        reader.skipType(wireType, _depth, tag);
+    }
+    if (length !== $undefined) {
+        if (reader.pos !== end)
+            throw $RangeError("index out of range");
+        reader.len = length;
+    }
+    if (_end !== $undefined)
+        throw $Error("missing end group");
+    return message;
 }

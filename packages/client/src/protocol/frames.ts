@@ -6,9 +6,8 @@ import {
   reusedWriter,
   SmaltiError,
 } from '@smalti/core';
-import { Reader, smalti, Writer } from '../generated/messages.js';
-
-const { v1 } = smalti.client;
+import * as messages from '../generated/messages.js';
+import { Reader, type smalti, Writer } from '../generated/messages.js';
 
 export type Hello = smalti.client.v1.Hello;
 export type Write = smalti.client.v1.Write;
@@ -45,11 +44,11 @@ const REQUESTS_TAG = 10;
 const withWriter = reusedWriter(() => Writer.create());
 
 export function encodeClientFrame(requests: OutgoingRequest[]): Uint8Array {
-  return withWriter((writer) => v1.ClientFrame.encode({ requests }, writer));
+  return withWriter((writer) => messages.encodeClientFrame({ requests }, writer));
 }
 
 export function encodeNodeFrame(frame: OutgoingFrame): Uint8Array {
-  return withWriter((writer) => v1.NodeFrame.encode(frame, writer));
+  return withWriter((writer) => messages.encodeNodeFrame(frame, writer));
 }
 
 /**
@@ -65,7 +64,7 @@ export function decodeClientFrame(bytes: Uint8Array, receive: (request: Request)
     let request: Request;
     try {
       if (reader.uint32() !== REQUESTS_TAG) throw new Error('a frame holds only requests');
-      request = v1.Request.decode(reader, reader.uint32()) as Request;
+      request = messages.decodeRequest(reader, reader.uint32()) as Request;
     } catch (error) {
       throw new DecodeError(`invalid request: ${(error as Error).message}`, reader.pos);
     }
@@ -76,7 +75,7 @@ export function decodeClientFrame(bytes: Uint8Array, receive: (request: Request)
 /** @throws DecodeError */
 export function decodeNodeFrame(bytes: Uint8Array): NodeFrame {
   try {
-    return v1.NodeFrame.decode(bytes) as NodeFrame;
+    return messages.decodeNodeFrame(bytes) as NodeFrame;
   } catch (error) {
     throw new DecodeError(`invalid frame: ${(error as Error).message}`, 0);
   }
