@@ -3,6 +3,7 @@ import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import type { GroupLimits } from '../api/defaults.ts';
 import { clampRetryAfterMs, Overloaded } from '../api/errors.ts';
 import { entryMemoryBytes } from '../engine/log/entry-window.ts';
+import { DelayLimit } from './delay-limit.ts';
 import { DrainRate } from './drain-rate.ts';
 
 /**
@@ -32,6 +33,14 @@ export interface Capacity {
   readonly bytes: number;
 }
 
+interface ProposedBatch {
+  readonly last: Index;
+  readonly bytes: number;
+  readonly proposedAt: number;
+  /** The size of the backlog with this batch. */
+  readonly backlogBytes: number;
+}
+
 /**
  * Limits a leader's uncommitted entries. If a majority's disks or links are slower than the clients, the
  * backlog would otherwise grow without bound, and the group would commit commands whose callers timed out
@@ -51,7 +60,8 @@ export class Backlog {
    * call is waiting.
    */
   #fullSince: number | null = null;
-  #batches: { readonly last: Index; readonly bytes: number }[] = [];
+  readonly #byteLimit: DelayLimit;
+  #batches: ProposedBatch[] = [];
   #bytes = 0;
   #lastIndex = 0;
   /** The last commit index seen. Null while this node does not lead. */
@@ -60,6 +70,7 @@ export class Backlog {
   constructor(clock: Clock, limits: Pick<GroupLimits, 'maxUncommitted' | 'maxUncommittedBytes'>) {
     this.#clock = clock;
     this.#limits = limits;
+    this.#byteLimit = new DelayLimit(limits.maxUncommittedBytes);
     this.#commitRate = new DrainRate(clock, RATE_WINDOW_MS);
     this.#appendRate = new DrainRate(clock, RATE_WINDOW_MS);
   }
@@ -81,7 +92,9 @@ export class Backlog {
       this.#bytes -= batch.bytes;
       settled += 1;
     }
-    if (settled > 0) this.#batches.splice(0, settled);
+    if (settled === 0) return;
+    const { backlogBytes, proposedAt } = this.#batches.splice(0, settled)[settled - 1] as ProposedBatch;
+    this.#byteLimit.record(backlogBytes, this.#clock.now() - proposedAt);
   }
 
   /** Resets the backlog after this node has stopped leading. */
@@ -99,8 +112,8 @@ export class Backlog {
     if (last === undefined) return;
     let bytes = 0;
     for (const entry of entries) bytes += entryMemoryBytes(entry);
-    this.#batches.push({ last: last.index, bytes });
     this.#bytes += bytes;
+    this.#batches.push({ last: last.index, bytes, proposedAt: this.#clock.now(), backlogBytes: this.#bytes });
     this.#lastIndex = last.index;
   }
 
@@ -132,7 +145,7 @@ export class Backlog {
   get capacity(): Capacity {
     return {
       entries: this.#maxEntries - this.#entryCount,
-      bytes: this.#limits.maxUncommittedBytes - this.#bytes,
+      bytes: this.#byteLimit.bytes - this.#bytes,
     };
   }
 
@@ -177,7 +190,7 @@ export class Backlog {
     }
     const byBytes = capacity.bytes <= 0;
     const facts = byBytes
-      ? { bound: 'maxUncommittedBytes', limit: this.#limits.maxUncommittedBytes, inUse: this.#bytes }
+      ? { bound: 'maxUncommittedBytes', limit: this.#byteLimit.bytes, inUse: this.#bytes }
       : { bound: 'maxUncommitted', limit: this.#maxEntries, inUse: this.#entryCount };
     return new Overloaded('the backlog of uncommitted entries', { ...facts, retryAfterMs });
   }

@@ -189,10 +189,10 @@ export class Proposals {
     // Leave half of the capacity for forwarded commands.
     const share = this.forwarded.isEmpty ? capacity.entries : Math.ceil(capacity.entries / 2);
     const isForwardedFirst = !round.takesAll && this.#isForwardedFirst;
-    let slices = takesNew && isForwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
+    let slices = takesNew && isForwardedFirst ? this.#takeForwarded(drafts, capacity, round) : [];
     const ownAt = drafts.length;
     const own = takesNew ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
-    if (takesNew && !isForwardedFirst) slices = this.#takeForwarded(drafts, capacity.entries, round);
+    if (takesNew && !isForwardedFirst) slices = this.#takeForwarded(drafts, capacity, round);
     const proposal = this.#shorten({ drafts, own, ownAt, slices }, round.finish(drafts));
     const isFirstKindServed = (isForwardedFirst ? proposal.slices : proposal.own).length > 0;
     if (/* mark: first-kind-served */ isFirstKindServed) this.#isForwardedFirst = !isForwardedFirst;
@@ -281,11 +281,12 @@ export class Proposals {
    * Takes queued forwarded batches up to `capacity`, but at least one, because a single batch may exceed the
    * whole capacity. Only the last batch can be taken in part.
    */
-  #takeForwarded(drafts: EntryDraft[], capacity: number, round: Round): BatchSlice[] {
+  #takeForwarded(drafts: EntryDraft[], capacity: Capacity, round: Round): BatchSlice[] {
     const taken: BatchSlice[] = [];
     let bytes = 0;
-    const max = Math.min(2 * MAX_BATCH_ENTRIES, capacity);
-    while (taken.length === 0 || (drafts.length < max && bytes < MAX_BATCH_BYTES)) {
+    const max = Math.min(2 * MAX_BATCH_ENTRIES, capacity.entries);
+    const maxBytes = Math.min(MAX_BATCH_BYTES, capacity.bytes);
+    while (taken.length === 0 || (drafts.length < max && bytes < maxBytes)) {
       const batch = this.forwarded.take();
       if (batch === undefined) break;
       const at = drafts.length;

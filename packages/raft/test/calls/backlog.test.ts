@@ -52,6 +52,20 @@ describe('a leader’s uncommitted backlog', () => {
     expect(backlog.capacity.entries).toBeGreaterThan(10_000);
   });
 
+  it('shrinks to the bytes that a majority stores in a second, and recovers with one quick commit', async () => {
+    const { sim, backlog, look, propose } = createHarness();
+    const commitAfter = async (ms: number, index: number, bytes: number): Promise<number> => {
+      propose(1, bytes - 256);
+      await sim.runFor(ms);
+      look(index);
+      return backlog.capacity.bytes;
+    };
+    expect(await commitAfter(500, 1, 1_000)).toBe(16 * 2 ** 20);
+    expect(await commitAfter(4_000, 2, 8_000_000)).toBeCloseTo(2_000_000, -1);
+    expect(await commitAfter(4_000, 3, 1_000)).toBe(512 * 1024);
+    expect(await commitAfter(10, 4, 500_000)).toBe(16 * 2 ** 20);
+  });
+
   it('H52: rejects calls that would not commit in time, with a retry hint', async () => {
     const { sim, backlog, look, propose } = createHarness({ maxUncommitted: 300 });
     propose(300);

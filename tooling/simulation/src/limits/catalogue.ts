@@ -59,6 +59,10 @@ export const LIMITS: Limits = {
       ],
     },
   ],
+  'raft/delay-limit': [
+    { name: 'TARGET_DELAY_MS', values: [20, 200] },
+    { name: 'MIN_LIMIT_BYTES', values: [2_048, 16_384] },
+  ],
   'raft/drain-rate': [{ name: 'WINDOW_MS', values: [50, 2_000] }],
   'raft/commands': [{ name: 'SWEEP_THRESHOLD', values: [1, 32] }],
   'raft/backlog': [
