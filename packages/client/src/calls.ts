@@ -379,12 +379,8 @@ export class Calls {
       const since = this.#withheld.has(call) ? call.calledAt : Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
-    for (const { id, spec, isSettled, calledAt } of [
-      ...this.#sent.values(),
-      ...this.#heldAnswers.map(({ call }) => call),
-    ])
-      if (spec.grantsJobs && !isSettled && now > calledAt + LATE_GRANT_MS)
-        this.#deps.link.send({ id, credit: 0 });
+    for (const { id, spec, calledAt } of [...this.#sent.values(), ...this.#heldAnswers.map(({ call }) => call)])
+      if (spec.grantsJobs && now > calledAt + LATE_GRANT_MS) this.#deps.link.send({ id, credit: 0 });
     this.#deps.backoff.sweep();
     if (this.#isClosing) this.#failWithheld();
     this.#resendDue();

@@ -10,6 +10,7 @@ import {
 } from '@smalti/collections/internal/backend';
 import { SmaltiError } from '@smalti/core';
 import {
+  decodeTakenJobs,
   isRenewal,
   type KvCondition,
   type KvQuery,
@@ -18,7 +19,7 @@ import {
   OK,
   takeTermsOf,
 } from '@smalti/keyspace/internal/wire';
-import { lostPagesError } from './calls.ts';
+import { type CallSpec, lostPagesError } from './calls.ts';
 import type { Connection } from './connection.ts';
 import { LeaseRenewals } from './lease-renewals.ts';
 import type { Answer } from './protocol/frames.ts';
@@ -37,17 +38,24 @@ export function remoteBackend(connection: Connection): RemoteBackend {
   const read = async (query: KvQuery, consistency: Consistency, conditions: boolean, options?: Call) =>
     (await connection.read({ query: encode(query), conditions }, consistency, { operation: query }, options))
       .answer;
+  const execute: RemoteBackend['execute'] = async (command, options) => {
+    const kind = /* mark: is-renewal */ isRenewal(command) ? 'renewal' : 'write';
+    let spec: CallSpec = { kind, payload: encode(command), operation: command };
+    if (takeTermsOf(command) !== undefined) {
+      const { name } = command as { readonly name: string };
+      // The call can time out behind a large upload. Its jobs would then count a lost lease.
+      const orphaned = (_: number, answer: Answer): void => {
+        for (const { id, token } of decodeTakenJobs(decodePlaced(answer).result).jobs)
+          execute({ op: 'settle', name, id, token, how: 'back', delay: 0, reason: '' }, {}).catch(() => {});
+      };
+      spec = { ...spec, grantsJobs: true, orphaned };
+    }
+    const { answer } = await (kind === 'write' ? connection.call(spec, options) : renewals.send(spec, options));
+    return decodePlaced(answer);
+  };
   return {
     hasTicket: link.credentials.hasTicket,
-    async execute(command, options) {
-      const kind = /* mark: is-renewal */ isRenewal(command) ? 'renewal' : 'write';
-      const grantsJobs = takeTermsOf(command) !== undefined;
-      const spec = { kind, payload: encode(command), operation: command, grantsJobs } as const;
-      const { answer } = await (kind === 'write'
-        ? connection.call(spec, options)
-        : renewals.send(spec, options));
-      return decodePlaced(answer);
-    },
+    execute,
     query: async (query, consistency, options) =>
       decodePlaced(await read(query, consistency, false, options)),
     async *pages(query, consistency, options) {

@@ -2,7 +2,8 @@ import { SmaltiError } from '@smalti/core';
 import { kvResults } from '@smalti/keyspace/internal/wire';
 import { expect, it, vi } from 'vitest';
 import type { LinkOptions } from '../src/link.ts';
-import { toWireFailure } from '../src/protocol/frames.ts';
+import { encodeNodeFrame, type Request, toWireFailure, type Write } from '../src/protocol/frames.ts';
+import { decodePlain } from '../src/protocol/plain-value.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
 const answer = { results: [kvResults.encode({ kind: 'integer', value: 1 })] };
@@ -165,4 +166,23 @@ it('reports that it still waits for the jobs that it has asked for', async () =>
   const take = nodes.requests.findLast(({ write }) => write != null);
   const reports = nodes.requests.filter(({ credit }) => credit != null);
   expect(reports.map(({ id }) => id)).toEqual(Array(4).fill(take?.id));
+});
+
+it('gives back the jobs whose answer arrives after the call has timed out', async () => {
+  const { nodes, congested } = await holdLock();
+  congested.add(1);
+  const [taken] = await Promise.all([
+    nodes.client.queue('mails').take({ timeoutMs: 5_000 }).catch(({ code }) => code),
+    advance(10_500),
+  ]);
+  const { id } = nodes.requests.findLast(({ write }) => write?.sequence) as Request;
+  const jobs = [{ id: 'the job', token: 7, attempt: 1, value: '' }];
+  const late = { results: [kvResults.encode({ kind: 'jobs', jobs })] };
+  nodes.sockets[0]?.received(encodeNodeFrame({ replies: [{ id, answer: late }], online: true }).slice());
+  await advance(10);
+  const { command } = nodes.requests.findLast(({ write }) => write?.sequence)?.write as Write;
+  expect([taken, decodePlain(command)]).toMatchObject([
+    'UNKNOWN_OUTCOME',
+    { op: 'settle', name: 'mails', id: 'the job', token: 7, how: 'back' },
+  ]);
 });
