@@ -379,7 +379,10 @@ export class Calls {
       const since = this.#withheld.has(call) ? call.calledAt : Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
-    for (const { id, spec, calledAt } of [...this.#sent.values(), ...this.#heldAnswers.map(({ call }) => call)])
+    for (const { id, spec, calledAt } of [
+      ...this.#sent.values(),
+      ...this.#heldAnswers.map(({ call }) => call),
+    ])
       if (spec.grantsJobs && now > calledAt + LATE_GRANT_MS) this.#deps.link.send({ id, credit: 0 });
     this.#deps.backoff.sweep();
     if (this.#isClosing) this.#failWithheld();

@@ -50,7 +50,9 @@ export function remoteBackend(connection: Connection): RemoteBackend {
       };
       spec = { ...spec, grantsJobs: true, orphaned };
     }
-    const { answer } = await (kind === 'write' ? connection.call(spec, options) : renewals.send(spec, options));
+    const { answer } = await (kind === 'write'
+      ? connection.call(spec, options)
+      : renewals.send(spec, options));
     return decodePlaced(answer);
   };
   return {

@@ -2,7 +2,7 @@ import { SmaltiError } from '@smalti/core';
 import { kvResults } from '@smalti/keyspace/internal/wire';
 import { expect, it, vi } from 'vitest';
 import type { LinkOptions } from '../src/link.ts';
-import { encodeNodeFrame, type Request, toWireFailure, type Write } from '../src/protocol/frames.ts';
+import { encodeNodeFrame, type Request, toWireFailure } from '../src/protocol/frames.ts';
 import { decodePlain } from '../src/protocol/plain-value.ts';
 import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
@@ -172,7 +172,10 @@ it('gives back the jobs whose answer arrives after the call has timed out', asyn
   const { nodes, congested } = await holdLock();
   congested.add(1);
   const [taken] = await Promise.all([
-    nodes.client.queue('mails').take({ timeoutMs: 5_000 }).catch(({ code }) => code),
+    nodes.client
+      .queue('mails')
+      .take({ timeoutMs: 5_000 })
+      .catch(({ code }) => code),
     advance(10_500),
   ]);
   const { id } = nodes.requests.findLast(({ write }) => write?.sequence) as Request;
@@ -180,8 +183,8 @@ it('gives back the jobs whose answer arrives after the call has timed out', asyn
   const late = { results: [kvResults.encode({ kind: 'jobs', jobs })] };
   nodes.sockets[0]?.received(encodeNodeFrame({ replies: [{ id, answer: late }], online: true }).slice());
   await advance(10);
-  const { command } = nodes.requests.findLast(({ write }) => write?.sequence)?.write as Write;
-  expect([taken, decodePlain(command)]).toMatchObject([
+  const { write } = nodes.requests.findLast((request) => request.write?.sequence) as Request;
+  expect([taken, write && decodePlain(write.command)]).toMatchObject([
     'UNKNOWN_OUTCOME',
     { op: 'settle', name: 'mails', id: 'the job', token: 7, how: 'back' },
   ]);

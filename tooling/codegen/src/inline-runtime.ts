@@ -17,7 +17,8 @@ const WRITE_UNKNOWN_PATTERN = /^ +if \(message\.\$unknowns != null.*\n.*\n.*\n/g
 
 const CODEC_PATTERN = /^( +)(\w+)\.(encode|decode) = function (\(.*\n(?:.*\n)*?)\1\};\n\n/gm;
 const CODEC_CALL_PATTERN = /\$root(?:\.\w+)*\.(\w+)\.(encode|decode)\(/g;
-const CODEC_TYPE_PATTERN = /\n *\/\*\*\n(?: *\* .*\n)+ *\*\/\n *static (encode|decode)(\(.*?\.(\w+)(?:\.\$Properties| &).*)\n/g;
+const CODEC_TYPE_PATTERN =
+  /\n *\/\*\*\n(?: *\* .*\n)+ *\*\/\n *static (encode|decode)(\(.*?\.(\w+)(?:\.\$Properties| &).*)\n/g;
 
 const DECLARATIONS = `export class Reader {
     static create(bytes: Uint8Array): Reader;
