@@ -131,7 +131,7 @@ export const PROMISES = {
   },
   'runs-report-losses': {
     subject: 'Locks',
-    text: '`lock.run` rejects with `LOCK_LOST` if another holder may have had its permit while its function ran. It resolves after a loss that nobody has used.',
+    text: '`lock.run` rejects with `LOCK_LOST` if another holder may have had its permit while its function ran. It resolves after a loss if no other holder has had the lock.',
     conditions:
       'It also rejects if the loss may have cut the function short, if the lease ended over an hour ago, or if the process has not noticed the loss before its release. The effects of the function are not undone. If the function throws, `run` rejects with that error.',
   },
