@@ -541,9 +541,11 @@ export class Calls {
       else if (spec.operation === null) call.sentAtIndex = link.seen;
       const sentAtIndex = first ? null : call.sentAtIndex;
       const through = (this.#session?.writes.at(0)?.sequence ?? sequence) - 1;
-      const write = call.isSettled
-        ? { sequence, through, fill: true }
-        : { sequence, through, first, command: payload, given, sentAtIndex };
+      // The node renews the jobs of a late answer only if it gets the command.
+      const write =
+        call.isSettled && !spec.grantsJobs
+          ? { sequence, through, fill: true }
+          : { sequence, through, first, command: payload, given, sentAtIndex };
       link.send({ id, write }, bytes);
     } else if (kind === 'renewal') {
       call.sentAt = this.#deps.clock.now();
