@@ -71,8 +71,8 @@ export class ReplyQueue {
   }
 
   /**
-   * The memory of unanswered requests. Queued replies are not counted, because
-   * they mostly share their values with the state.
+   * The memory of the requests that are unanswered, or whose streamed reply still reads their arguments.
+   * Queued replies are not counted, because they mostly share their values with the state.
    */
   get requestBytes(): number {
     return this.#heldBytes;
@@ -162,6 +162,7 @@ export class ReplyQueue {
     if (next.done !== true) return next.value;
     this.#releaseStream(slot.stream);
     slot.stream = null;
+    this.#heldBytes -= slot.held;
     return '';
   }
 
@@ -221,9 +222,9 @@ export class ReplyQueue {
   /** Called by a {@link ReplySlot} when its reply is ready. */
   onReplyReady(slot: ReplySlot): void {
     if (this.#blockedRequest?.slot === slot) this.#blockedRequest = null;
-    this.#heldBytes -= slot.held;
     this.#unansweredCount--;
-    if (slot.stream !== null) this.#streams.set(slot.stream, this.#owner.watchSnapshot(slot.stream));
+    if (slot.stream === null) this.#heldBytes -= slot.held;
+    else this.#streams.set(slot.stream, this.#owner.watchSnapshot(slot.stream));
     if (this.#isClosed) this.close();
     if (slot.stream !== null || this.#slots[this.#head] === slot) this.#owner.replied();
   }
@@ -297,7 +298,7 @@ class ReplySlot implements ClientCall {
     if (this.muted) stream?.release();
     this.text = this.muted ? '' : text;
     this.stream = this.muted ? null : stream;
-    this.#resize(this.stream === null ? this.text.length : Math.max(this.bytes, STREAM_CHARGE_BYTES));
+    this.#resize(this.stream === null ? this.text.length : Math.max(this.held, STREAM_CHARGE_BYTES));
     this.words = [];
     this.#queue.onReplyReady(this);
   }

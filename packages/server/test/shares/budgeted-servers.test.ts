@@ -4,6 +4,7 @@ import { silentLogger } from '@smalti/core';
 import { processHeap } from '@smalti/node/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DEFAULT_HTTP_LIMITS, HttpServer } from '../../src/http/http-server.ts';
+import { WORD_OVERHEAD_BYTES } from '../../src/resp/protocol/resp-parser.ts';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { ReplyAccount, replyBudgetOf } from '../../src/shares/reply-budget.ts';
 import { requestBudgetOf, STEP_BYTES } from '../../src/shares/request-budget.ts';
@@ -83,6 +84,26 @@ it.each([
   release();
   expect(await client.rest()).toBe(`+PONG\r\n$${value.length}\r\n${value}\r\n+OK\r\n`);
   await untilUnused();
+});
+
+it('a Redis request stays charged while its streamed reply reads its keys', async () => {
+  const { requests, respPort, release, untilRefused } = await serveAtHardLimit();
+  const client = new RawClient(respPort);
+  client.send(`${request('EXISTS', ...Array<string>(10_000).fill('small'))}QUIT\r\n`);
+  await untilRefused();
+  expect(requests.usedBytes).toBeGreaterThan(10_000 * WORD_OVERHEAD_BYTES);
+  release();
+  expect(await client.rest()).toBe(':10000\r\n+OK\r\n');
+});
+
+it('a streamed reply returns the charge of its request when it ends', async () => {
+  const { requests, respPort, release } = await serveAtHardLimit();
+  release();
+  const client = new RawClient(respPort);
+  onTestFinished(() => void client.socket.destroy());
+  client.send(request('EXISTS', ...Array<string>(10_000).fill('small')));
+  await once(client.socket, 'data');
+  await vi.waitUntil(() => requests.usedBytes === 0, WAIT);
 });
 
 const chunk = `${LARGE.length.toString(16)}\r\n${LARGE}\r\n0\r\n\r\n`;
