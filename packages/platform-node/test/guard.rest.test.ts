@@ -241,6 +241,33 @@ it('leaves no termination behind for the native code and the microtasks of the s
   expect(run(program)).toEqual({ stdout: 'survived', stderr: '' });
 });
 
+it.each(['', WARM_UP])('runs and terminates work after the process has signalled itself (%#)', (warmUp) => {
+  // A terminal program does the like with SIGTSTP when its user presses Ctrl+Z.
+  const program = `${warmUp}
+    process.kill(process.pid, 'SIGCONT');
+    const { retainGuard } = await import(${sourceOf('timeouts')});
+    const keepAlive = setInterval(() => {}, 1_000);
+    await retainGuard().started;
+    clearInterval(keepAlive);
+    let runCount = 0;
+    console.log(runWithTimeout(60_000, () => runCount++), runCount, runWithTimeout(10, loopEndlessly));`;
+  expect(run(program).stdout).toBe('true 1 false');
+});
+
+it('enforces both limits in a runtime that fires no trigger', () => {
+  const preload = `import { Session } from 'node:inspector';
+    const { post } = Session.prototype;
+    Session.prototype.post = function (method, ...rest) {
+      post.call(this, method === 'Runtime.getProperties' ? 'Runtime.getIsolateId' : method, ...rest);
+    };`;
+  const program = `const { enableTrigger } = await import(${sourceOf('evaluate')});
+    const results = [enableTrigger(), guard.run(60_000, () => {}), guard.run(10, loopEndlessly)];
+    await untilReady();
+    console.log(...results, guard.run(600_000, loopEndlessly, { safeMs: 0, check: () => true }));`;
+  const { stdout } = run(program, '--import', `data:text/javascript,${encodeURIComponent(preload)}`);
+  expect(stdout).toBe('false true false false');
+});
+
 describe('a guard leaves no trace', () => {
   /** Makes the guard check the heap, and then fire. */
   const USE = `const use = async () => {

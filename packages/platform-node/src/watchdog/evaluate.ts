@@ -32,11 +32,20 @@ let trigger: Trigger | null | undefined;
  * Runs `work`, and returns false if it was terminated, or has taken longer than `ms` because a termination
  * was late or swallowed. No termination reaches the code after this call.
  *
+ * Returns null, without running the work, if the inspector refuses it. Node.js removes the main context from
+ * the inspector for good when a process sends itself a signal that has no listener, even a harmless one.
+ *
  * @param disarm is called after the work, and again if it is terminated itself. When it returns, no further
  * termination may be requested. It returns true if one may have been requested before.
  * @param timeoutMs the inspector's own timeout.
  */
-export function evaluate(ms: number, work: () => void, disarm: () => boolean, timeoutMs?: number): boolean {
+export function evaluate(
+  ms: number,
+  work: () => void,
+  disarm: () => boolean,
+  timeoutMs?: number,
+): boolean | null {
+  let hasStarted = false;
   let isInTime = false;
   let isDisarmed = false;
   let thrown: { readonly error: unknown } | undefined;
@@ -50,6 +59,7 @@ export function evaluate(ms: number, work: () => void, disarm: () => boolean, ti
     if (mayBeTerminating) throw DISCARDED;
   };
   const workAndEnd = (): void => {
+    hasStarted = true;
     try {
       const dueAt = performance.now() + ms;
       work();
@@ -60,6 +70,7 @@ export function evaluate(ms: number, work: () => void, disarm: () => boolean, ti
     end();
   };
   let failure = post(workAndEnd, timeoutMs);
+  if (!hasStarted && !isTerminated(failure)) return null;
   while (!isDisarmed && isTerminated(failure)) failure = post(end);
   if (!isDisarmed)
     throw new Error('the inspector could not run a handler within its time limit', { cause: failure });
@@ -71,7 +82,7 @@ export function evaluate(ms: number, work: () => void, disarm: () => boolean, ti
  * Runs `work` under the inspector's own timeout. That can be late, because it shares V8's worker threads with
  * the compiler and the garbage collector.
  */
-export function evaluateWithTimeout(ms: number, work: () => void): boolean {
+export function evaluateWithTimeout(ms: number, work: () => void): boolean | null {
   // The timer of the inspector counts whole milliseconds.
   const dueAt = performance.now() + ms - 1;
   return evaluate(ms, work, () => performance.now() >= dueAt, ms);

@@ -73,7 +73,8 @@ export class Guard {
 
   /**
    * Runs `work` for at most `ms`, and returns false if it has reached that limit, or the limit `heap`.
-   * Returns null, without running the work, if the guard is not ready. Runs must not be nested.
+   * Returns null, without running the work, if the guard is not ready or the inspector refuses the work. Runs
+   * must not be nested.
    */
   run(ms: number, work: () => void, heap?: RunHeap): boolean | null {
     if (!this.isReady) return null;

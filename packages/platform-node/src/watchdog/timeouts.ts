@@ -86,7 +86,8 @@ async function keepGuard(): Promise<void> {
 }
 
 function runUnguarded(ms: number, work: () => void): boolean {
-  return areDescriptorsScarce() ? evaluateWithTimeout(ms, work) : runInVm(ms, work);
+  if (!areDescriptorsScarce()) return runInVm(ms, work);
+  return evaluateWithTimeout(ms, work) ?? withSpareDescriptors(() => runInVm(ms, work));
 }
 
 /** Node.js starts a thread with an event loop for each timeout, and aborts the process if it cannot. */
