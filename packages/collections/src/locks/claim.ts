@@ -85,7 +85,8 @@ export class Claim {
   async ask(rank: WaiterRank, call: Call): Promise<Permit | Refusal> {
     const { name, ttlMs: ttl, permits, note } = this.terms;
     const { clock } = this.client;
-    // A grant can wait behind other replies for longer than its lease. Without a grant, a renewal does nothing.
+    // A grant can wait behind other replies for longer than its lease. Without a grant, a renewal does
+    // nothing.
     const renewLater = (): Timer =>
       clock.setTimer(ttl / 3, () => {
         timer = renewLater();

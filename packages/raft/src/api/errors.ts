@@ -281,7 +281,8 @@ export interface OverloadFacts {
   /**
    * The name of the limit: `maxPending`, `maxPendingBytes`, `maxHandlePending` or `maxHandleBytes`. It is
    * `maxUncommitted` or `maxUncommittedBytes` if clients write faster than a majority can store. It is
-   * `commitsWithinTimeout` if more commands wait than the group, at its recent rate, commits within the timeout.
+   * `commitsWithinTimeout` if more commands wait than the group, at its recent rate, commits within the
+   * timeout.
    */
   readonly bound: string;
   /**

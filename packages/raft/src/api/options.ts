@@ -102,8 +102,8 @@ export interface Limits {
    */
   readonly maxUncommitted?: number;
   /**
-   * The maximum bytes of uncommitted entries, including 256 bytes of overhead per entry. The limit shrinks, to
-   * no less than 512 KiB, if a majority needs more than a second to commit that much. Default 16 MiB.
+   * The maximum bytes of uncommitted entries, including 256 bytes of overhead per entry. The limit shrinks,
+   * to no less than 512 KiB, if a majority needs more than a second to commit that much. Default 16 MiB.
    */
   readonly maxUncommittedBytes?: number;
 }

@@ -38,8 +38,8 @@ const PING_MS = 15_000;
 /** A socket is destroyed when this many pings in a row have had no answer. */
 const MAX_UNANSWERED_PINGS = 9;
 /**
- * While a client's frame arrives slowly or is paused, the node sends a frame at this interval, because the client's ping
- * is stuck behind its frame.
+ * While a client's frame arrives slowly or is paused, the node sends a frame at this interval, because the
+ * client's ping is stuck behind its frame.
  */
 const PROGRESS_FRAME_EVERY_MS = 250;
 /** The header of a ping or a pong from a client. */

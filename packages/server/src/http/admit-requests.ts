@@ -36,8 +36,8 @@ export interface AdmissionLimits extends RequestLimits {
  * Checks a request's origin, its credential and its ticket's share, and charges it to the node's
  * budgets. This is one middleware, because each costs about a twentieth of a small call.
  *
- * Listings wait here for capacity in the budget for replies, and the routes of keys and of a service wait where they make
- * their responses. Probes, monitoring and admin calls never wait.
+ * Listings wait here for capacity in the budget for replies, and the routes of keys and of a service wait
+ * where they make their responses. Probes, monitoring and admin calls never wait.
  */
 export function admitRequests(
   service: NodeService,

@@ -129,8 +129,8 @@ export class RequestAccount implements MemoryHolder {
 }
 
 /**
- * Pauses large requests while too many bytes have arrived, and closes the connections that hold up the others.
- * The oldest request can always finish.
+ * Pauses large requests while too many bytes have arrived, and closes the connections that hold up the
+ * others. The oldest request can always finish.
  */
 export class RequestBudget {
   readonly bytes: number;

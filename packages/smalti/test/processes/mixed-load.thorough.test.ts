@@ -145,7 +145,9 @@ async function redis(address: string, command: Buffer): Promise<string> {
   return await redis(address, command);
 }
 
-/** Returns the item for a client, if it is among the first ones. `step` clients in a row get the same item. */
+/**
+ * Returns the item for a client, if it is among the first ones. `step` clients in a row get the same item.
+ */
 const pick = <T>(items: readonly T[], client: number, step: number): T | undefined =>
   client < LIMIT_CLIENTS ? items[Math.floor(client / step) % items.length] : undefined;
 
