@@ -4,8 +4,8 @@ import type { HttpEnv } from './raw-path.ts';
 import { setHeader } from './responses.ts';
 
 /**
- * An oversized body is read and discarded up to this size, because most clients read no response until they
- * have sent the whole body.
+ * An oversized body is refused at once, but still read and discarded up to this size, because many clients read
+ * no response until they have sent the whole body.
  */
 const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
 
@@ -13,46 +13,46 @@ const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
  * Reads a request's body, with or without a `content-length`. A missing body is empty. It is charged to the
  * node's budget until the response, unless it is an admin call's.
  *
- * @throws HttpError `BODY_TOO_LARGE`. The body is discarded, and the connection stays open if possible.
+ * @throws HttpError `BODY_TOO_LARGE`, as soon as that is known. The rest of the body is discarded, and the connection stays open if possible.
  */
 export function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<Buffer> {
   const { incoming } = context.env;
   const account = context.req.path.startsWith('/admin/') ? null : context.get('connection').requestAccount;
   const announced = Number(incoming.headers['content-length'] ?? 0);
   return new Promise((resolve, reject) => {
-    if (announced > MAX_DISCARDED_BYTES) throw tooLargeToDrainError(context, maxBytes);
+    if (announced > MAX_DISCARDED_BYTES) {
+      setHeader(context, 'connection', 'close');
+      throw tooLargeError(maxBytes);
+    }
     if (incoming.destroyed) throw clientAborted();
     const chunks: Buffer[] = [];
     let bytes = 0;
+    let isRefused = false;
+    const refuse = (): void => {
+      isRefused = true;
+      chunks.length = 0;
+      account?.update(0, 0);
+      reject(tooLargeError(maxBytes));
+    };
     const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
-      if (bytes > MAX_DISCARDED_BYTES) {
-        incoming.off('data', onData).pause();
-        reject(tooLargeToDrainError(context, maxBytes));
-      } else if (Math.max(bytes, announced) > maxBytes) {
-        chunks.length = 0;
-        account?.update(0, 0);
-      } else {
-        chunks.push(chunk);
-        account?.received(chunk.length);
-        account?.update(bytes, 0);
-      }
+      if (bytes > MAX_DISCARDED_BYTES) incoming.destroy();
+      if (isRefused) return;
+      chunks.push(chunk);
+      account?.received(chunk.length);
+      if (bytes > maxBytes) refuse();
+      else account?.update(bytes, 0);
     };
     incoming.on('data', onData);
+    if (announced > maxBytes) refuse();
     incoming.on('error', () => reject(clientAborted()));
     incoming.on('end', () => {
-      if (bytes > maxBytes) return reject(tooLargeError(maxBytes));
+      if (isRefused) return;
       account?.completed();
       account?.update(0, bytes);
       resolve(Buffer.concat(chunks.splice(0), bytes));
     });
   });
-}
-
-function tooLargeToDrainError(context: Context<HttpEnv>, maxBytes: number): HttpError {
-  // Close the connection instead of reading the rest of the body.
-  setHeader(context, 'connection', 'close');
-  return tooLargeError(maxBytes);
 }
 
 function tooLargeError(maxBytes: number): HttpError {

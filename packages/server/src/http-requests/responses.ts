@@ -4,6 +4,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { nextTurn } from '@smalti/platform-node/internal';
 import type { Context } from 'hono';
 import { FREE_BYTES } from '../shares/reply-budget.ts';
+import { errorBody, type HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 /** A value is copied in pieces of this size. */
@@ -27,6 +28,20 @@ export function sendJson(context: Context<HttpEnv>, text: string): Response {
   context.env.outgoing
     .writeHead(200, { 'content-type': 'application/json', 'content-length': length })
     .end(body);
+  return RESPONSE_ALREADY_SENT;
+}
+
+/**
+ * Sends a whole error while the request's body is still being discarded. The response ends only with that
+ * body, because its end may close the connection before the client has read anything.
+ */
+export function sendEarlyError(context: Context<HttpEnv>, error: HttpError): Response {
+  const { incoming, outgoing } = context.env;
+  const body = Buffer.from(JSON.stringify(errorBody(error)));
+  outgoing
+    .writeHead(error.status, { 'content-type': 'application/json', 'content-length': body.length })
+    .write(body);
+  incoming.once('end', () => outgoing.end());
   return RESPONSE_ALREADY_SENT;
 }
 

@@ -7,6 +7,7 @@ import { dashboardRoutes } from '../dashboard/dashboard-routes.ts';
 import { HttpError, STATUS, sendError, toHttpError } from '../http-requests/http-error.ts';
 import { HTTP_ERROR_CATALOGUE } from '../http-requests/http-error-catalogue.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
+import { sendEarlyError } from '../http-requests/responses.ts';
 import { ADMIN_KEYSPACE_PATHS, adminRoutes } from '../http-routes/admin/route-table.ts';
 import { kvRoutes } from '../http-routes/kv-routes.ts';
 import { listingRoutes } from '../http-routes/listing-routes.ts';
@@ -66,7 +67,8 @@ export function createApp(
   for (const code of RESPONSE_ERROR_CODES) service.metrics.meter.count('http.errors', 0, { code });
   const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {
     service.metrics.meter.count('http.errors', 1, { code: error.code });
-    return sendError(context, error);
+    const { readableFlowing, readable } = context.env.incoming;
+    return readableFlowing && readable ? sendEarlyError(context, error) : sendError(context, error);
   };
   app.notFound((context) => refuse(context, noSuchPath()));
   app.onError((error, context) => {

@@ -2,7 +2,7 @@ import { request as httpRequest } from 'node:http';
 import { cursor, SmaltiError, silentLogger, toIndex, toPeerId } from '@smalti/core';
 import { toChunkName } from '@smalti/core/checkpoint';
 import { type GroupEvent, Overloaded } from '@smalti/raft';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
 import { DISK_STALL, FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
@@ -346,6 +346,33 @@ describe('/kv/{key}', () => {
     const client = new RawClient(port);
     client.send('PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\ny');
     expect(await client.rest()).toMatch(/^HTTP\/1.1 413 /);
+  });
+
+  it.each([
+    ['content-length: 5000', '', 'y'.repeat(5_000)],
+    ['transfer-encoding: chunked', `7d0\r\n${'y'.repeat(2_000)}\r\n`, '1\r\ny\r\n0\r\n\r\n'],
+  ])(
+    'refuses an oversized value with %s before it has arrived, and reads the rest',
+    async (header, first, rest) => {
+      const client = new RawClient(port);
+      client.send(`PUT /kv/a HTTP/1.1\r\nHost: localhost\r\n${header}\r\n\r\n${first}`);
+      await vi.waitUntil(() => client.received.endsWith('}'), { interval: 1 });
+      const [head, body = ''] = client.received.split('\r\n\r\n');
+      expect(head).toMatch(new RegExp(`^HTTP/1.1 413 .*content-length: ${body.length}\\b`, 'is'));
+      expect(body).toContain('the limit is 1000 bytes');
+      client.send(`${rest}GET /kv/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
+      expect(await client.rest()).toContain('}HTTP/1.1 404 ');
+    },
+  );
+
+  it('closes the connection of an oversized value only when its client has sent it', async () => {
+    const client = new RawClient(port);
+    const value = 'y'.repeat(20_000_000);
+    const head = `PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: ${value.length}`;
+    client.socket.pause();
+    const failure = await new Promise((resolve) => client.socket.write(`${head}\r\n\r\n${value}`, resolve));
+    client.socket.resume();
+    expect([failure ?? null, await client.rest()]).toEqual([null, expect.stringMatching(/^HTTP\/1.1 413 /)]);
   });
 
   it('refuses an oversized value, whether or not its length is announced', async () => {
