@@ -154,6 +154,8 @@ export class ClientEndpoint {
       send: (frame, written) => {
         socket.send(frame, () => {
           written();
+          // The frames that the node sends during a slow upload are no progress of that upload.
+          if (account.isBlocked) account.recordProgress();
           charge();
         });
         charge();

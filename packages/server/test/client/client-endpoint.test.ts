@@ -9,13 +9,15 @@ import {
   PROTOCOL_VERSION,
 } from '@smalti/client/internal';
 import { silentLogger } from '@smalti/core';
+import type { KvCommand } from '@smalti/keyspace';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { ClientEndpoint } from '../../src/client/client-endpoint.ts';
 import { processClock } from '../../src/shares/process-clock.ts';
-import { RequestBudget } from '../../src/shares/request-budget.ts';
+import { replyBudgetOf, STALL_CHECKS } from '../../src/shares/reply-budget.ts';
+import { type RequestAccount, RequestBudget } from '../../src/shares/request-budget.ts';
 import { Shares } from '../../src/shares/shares.ts';
-import { member, PASSWORD, testEndpoint, useMember } from './test-endpoint.ts';
+import { member, PASSWORD, set, testEndpoint, useMember } from './test-endpoint.ts';
 
 useMember();
 afterEach(() => vi.restoreAllMocks());
@@ -112,6 +114,31 @@ it('pauses a large frame until another has arrived, and keeps both clients', asy
   first.socket.send(frame.subarray(800 * KIB));
   await Promise.all(answers);
   expect([first.served.destroyed, second.served.destroyed]).toEqual([false, false]);
+});
+
+it('does not count a client as stalled whose write waits behind replies that it is reading', async () => {
+  const { budget, connect } = await serve();
+  const open = vi.spyOn(budget, 'open');
+  const { socket } = await connect({ password: PASSWORD });
+  const account = open.mock.results[0]?.value as RequestAccount;
+  await member.calls.execute(set('large', 'l'.repeat(1_000 * KIB)) as KvCommand);
+  socket.send(encodeClientFrame([{ id: 2, openSession: true }]));
+  await once(socket, 'message');
+  socket.pause();
+  const read = { query: encodePlain({ op: 'get', key: 'large' }) };
+  socket.send(encodeClientFrame(Array.from({ length: 100 }, (_, i) => ({ id: 10 + i, read }))));
+  await vi.waitUntil(() => replyBudgetOf(member, silentLogger).usedBytes > 1_000 * KIB, { interval: 1 });
+  const command = encodePlain(set('next', 'n'.repeat(40 * KIB)));
+  socket.send(encodeClientFrame([{ id: 3, write: { sequence: 1, first: true, command } }]));
+  await vi.waitUntil(() => account.isBlocked, { interval: 1 });
+  account.idleChecks = STALL_CHECKS - 1;
+  socket.resume();
+  let bytes = 0;
+  for await (const [frame] of on(socket, 'message')) {
+    bytes += frame.length;
+    if (bytes > 20_000 * KIB) break;
+  }
+  expect([account.held > 40 * KIB, account.idleChecks]).toEqual([true, 0]);
 });
 
 it('takes the largest command in fragments of 128 bytes, and limits the number of fragments', async () => {
