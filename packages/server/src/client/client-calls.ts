@@ -116,7 +116,9 @@ export class ClientCalls {
     this.#serviceQueries = serviceHooks && new ServiceQueries(serviceHooks, this.#tenant, outbox);
     this.#limitedQueries = queryLimiter && new LimitedQueries(queryLimiter, outbox, this.#tenant, clock);
     this.grantedJobs = usesKeyspace(context.service)
-      ? new GrantedJobs(clock, (command) => this.#sendRenewal(command, 0))
+      ? new GrantedJobs(clock, async (command) =>
+          this.#sendRenewal(rights.authorized('commands', command), 0),
+        )
       : null;
   }
 

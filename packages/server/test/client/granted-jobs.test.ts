@@ -39,3 +39,17 @@ it.each([
   expect(await report(100_000)).toEqual([]);
   execute.mockRestore();
 });
+
+it('the node renews no jobs for a worker whose new ticket has lost the right to them', async () => {
+  const [endpoint, name] = [testEndpoint(), 'revoked'];
+  const now = vi.spyOn(endpoint.clock, 'now').mockReturnValue(0);
+  await member.calls.execute({ op: 'put', name, payloads: ['1'], delay: 0 });
+  const client = await RawClient.connect(ticketFor({ work: ['*'] }), endpoint);
+  await client.openSession();
+  const { id } = await client.call({ op: 'takejobs', name, terms, count: 1, suspect: false });
+  await client.ask({ renew: ticketFor({ work: ['other'] }) });
+  using execute = vi.spyOn(member.calls, 'execute');
+  now.mockReturnValue(21_000);
+  client.send({ id, credit: 0 });
+  expect(execute).not.toHaveBeenCalled();
+});
