@@ -66,7 +66,15 @@ export class GrantedJobs {
     if (jobs.every(({ leaseMs }) => now < grant.renewedAt + leaseMs / 3)) return true;
     grant.renewedAt = Number.POSITIVE_INFINITY;
     const renewals = jobs.map(({ id, token, leaseMs }) =>
-      this.#renew({ op: 'settle', name, id, token, how: 'keep', delay: leaseMs, reason: '' }),
+      this.#renew({
+        op: 'settle',
+        name,
+        id,
+        token,
+        how: /* mark: keeps-granted-job */ 'keep',
+        delay: leaseMs,
+        reason: '',
+      }),
     );
     void Promise.allSettled(renewals).then(() => {
       grant.renewedAt = now;

@@ -4,6 +4,16 @@ import { CLIENTS, forced } from './forced-plan.ts';
 /** Bugs in queues and schedules. */
 export const JOB_BUGS: readonly Bug[] = [
   ...bugsFor(
+    forced(['jobs'], ['bad-line', 'lagging-nodes', 'lagging-nodes'], { ...CLIENTS, maxDelayMs: 80 }),
+    /^one-job-holder:/,
+    {
+      'node-frees-granted-job': {
+        what: 'A node gives back the jobs of a worker that still waits for them',
+        marks: { 'keeps-granted-job': "(leaseMs = 0, 'back')" },
+      },
+    },
+  ),
+  ...bugsFor(
     forced(['jobs'], ['poison-job', 'clock-jump', 'burst', 'burst'], { maxDelayMs: 40 }),
     /was charged/,
     {
