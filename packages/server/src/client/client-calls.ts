@@ -481,7 +481,7 @@ export class ClientCalls {
       return;
     }
     this.#inFlight.renewals++;
-    void this.#sendRenewal(command, bytes.length)
+    void this.#sendRenewal(withoutText(command as KvCommand), bytes.length)
       .then(
         ({ result, at }) => this.#sendAnswer(id, result, at, 'unknown'),
         (error: unknown) => this.#fail(id, error),
@@ -616,6 +616,12 @@ export class ClientCalls {
  */
 function isLoggedFailure({ code, outcome, details }: SmaltiError): boolean {
   return 'refused' in details || code === 'OVERTAKEN' || (code === 'ENCODING' && outcome === 'unknown');
+}
+
+/** A renewal overtakes all queued writes, so it must be small. The keyspace ignores its note or reason. */
+function withoutText(renewal: KvCommand): KvCommand {
+  if (renewal.op === 'acquire') return { ...renewal, note: '' };
+  return renewal.op === 'settle' ? { ...renewal, reason: '' } : renewal;
 }
 
 function bytesOf({ query, given }: Read): number {

@@ -53,3 +53,22 @@ it('the node renews no jobs for a worker whose new ticket has lost the right to 
   client.send({ id, credit: 0 });
   expect(execute).not.toHaveBeenCalled();
 });
+
+it.each([
+  {
+    op: 'acquire',
+    name: 'lock',
+    holder: 'h',
+    ttl: 1_000,
+    permits: 1,
+    when: 'held',
+    note: 'n'.repeat(50_000),
+  },
+  { op: 'settle', name: 'queue', id: '1', token: 1, how: 'keep', delay: 1_000, reason: 'r'.repeat(50_000) },
+])('a renewal by $op overtakes other writes without its unused text', async (renewal) => {
+  const client = await RawClient.connect();
+  using execute = vi.spyOn(member.calls, 'execute');
+  const { answer } = await client.ask({ write: { command: encodePlain(renewal) } });
+  expect(answer?.results).toHaveLength(1);
+  expect(JSON.stringify(execute.mock.lastCall).length).toBeLessThan(200);
+});
