@@ -369,12 +369,13 @@ export class ClientCalls {
     // The handle keeps only bytes, and a hand-written machine's decoded command can be many times larger. So
     // the callback must not refer to that command.
     const keyspaceCommand = usesKeyspace(this.#context.service) ? (command as KvCommand) : null;
-    const admitted = keyspaceCommand === null ? { ...verdict, command: null } : verdict;
+    const sent = verdict.command;
+    if (keyspaceCommand === null) Object.assign(verdict, { command: null });
     this.#handle.submit(
-      verdict.command,
+      sent,
       (error, executed) => {
         this.#countInFlight('writes', -1, bytes);
-        this.#window.settled(admitted, bytes, now, this.#orderedCalls.size > 0);
+        this.#window.settled(verdict, bytes, now, this.#orderedCalls.size > 0);
         // A resent write may have been applied long ago.
         if (executed !== null && keyspaceCommand !== null)
           this.grantedJobs?.record(

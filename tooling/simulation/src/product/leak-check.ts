@@ -40,7 +40,7 @@ export function trackReservations(world: World, member: Member): void {
   };
   gateway.release = (admitted) => {
     if (released.has(admitted))
-      world.fail('nothing-is-left', `the memory reservation of ${admitted.command.op} was released twice`);
+      world.fail('nothing-is-left', `the memory reservation of ${admitted.command?.op} was released twice`);
     open.delete(admitted);
     released.add(admitted);
     release(admitted);
@@ -79,7 +79,7 @@ function listHeldResources({ id, process, endpoint, host, config }: TestNode): s
   // The state of a paged node is a view, which leases one checkpoint without expiry.
   const viewLease = config.options.paging ? leases.find(({ leftMs }) => leftMs > FOREVER_MS) : undefined;
   return [
-    ...[...(reservations.get(member) ?? [])].map(({ command }) => `the memory reservation of ${command.op}`),
+    ...[...(reservations.get(member) ?? [])].map(({ command }) => `the memory reservation of ${command?.op}`),
     ...Object.entries(member.gateway.reserved).flatMap(([name, count]) =>
       count === 0 ? [] : [`a reservation of ${count} ${name} in the gateway`],
     ),
