@@ -26,9 +26,11 @@ beforeAll(() => {
   const real = { ...fs };
   for (const name of FILE_CALLS) {
     const call = async (path: unknown, ...rest: unknown[]) => {
-      if (current !== null && String(path).startsWith(current.data))
+      // The lock's trial file has a random suffix.
+      const stablePath = String(path).replace(/(?<=\.flock-)\w+$/, 'trial');
+      if (current !== null && stablePath.startsWith(current.data))
         current.reach(
-          `${name} .${String(path).slice(current.data.length)}`,
+          `${name} .${stablePath.slice(current.data.length)}`,
           Object.assign(new Error('injected'), { code: 'EIO' }),
         );
       return await Reflect.apply(real[name], fs, [path, ...rest]);
