@@ -178,7 +178,9 @@ it.each(['guard.run', 'evaluateWithTimeout'])(
 
 describe('after Node.js has swallowed a termination', () => {
   it.each(['guard.run', 'evaluateWithTimeout'])('%s reports the overrun of work that finishes', (runner) => {
-    expect(run(`${SWALLOW} console.log(${runner}(10, swallowTermination));`).stdout).toBe('false');
+    // The timer starts before the work, so on a busy host it can fire before the work has taken 10 ms.
+    const program = `${SWALLOW} console.log(${runner}(10, () => { swallowTermination(); spin(10); }));`;
+    expect(run(program).stdout).toBe('false');
   });
 
   it('the guard fires again', () => {
