@@ -4,8 +4,8 @@ import type { HttpEnv } from './raw-path.ts';
 import { setHeader } from './responses.ts';
 
 /**
- * An oversized body is refused at once, but still read and discarded up to this size, because many clients read
- * no response until they have sent the whole body.
+ * An oversized body is refused at once, but still read and discarded up to this size, because many clients
+ * read no response until they have sent the whole body.
  */
 const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
 
@@ -13,7 +13,8 @@ const MAX_DISCARDED_BYTES = 1024 * 1024 * 1024;
  * Reads a request's body, with or without a `content-length`. A missing body is empty. It is charged to the
  * node's budget until the response, unless it is an admin call's.
  *
- * @throws HttpError `BODY_TOO_LARGE`, as soon as that is known. The rest of the body is discarded, and the connection stays open if possible.
+ * @throws HttpError `BODY_TOO_LARGE`, as soon as that is known. The rest of the body is discarded, and the
+ * connection stays open if possible.
  */
 export function readBody(context: Context<HttpEnv>, maxBytes: number): Promise<Buffer> {
   const { incoming } = context.env;
