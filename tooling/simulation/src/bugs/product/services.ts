@@ -214,6 +214,7 @@ export const SERVICE_BUGS: readonly Bug[] = [
     },
     'retry-overtakes-its-hook': {
       what: 'A retried task starts before the hook of its last failure has taken effect',
+      seed: 83,
       marks: { 'retry-awaits-hook': 'false' },
       symptom: /^failures-are-reported.*is retried/,
     },
